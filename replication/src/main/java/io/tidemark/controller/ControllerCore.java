@@ -116,6 +116,8 @@ public final class ControllerCore {
             return;
         }
         Slot slot = updateState(id, state, version);
+        // A write in doubt may still apply. If the version is unchanged, the next write has the same condition, so at
+        // most one of the two succeeds.
         if (slot.phase == Phase.STALE || slot.phase == Phase.IN_DOUBT) {
             slot.phase = Phase.SETTLED;
         }
@@ -265,6 +267,7 @@ public final class ControllerCore {
         UncleanElections.Wait wait = unclean.find(id);
         Slot slot = partitions.get(id);
         if (!resigned && wait != null && slot != null) {
+            // The key includes the incarnation, so a report does not count for a later process of the broker.
             wait.ends().put(replica, end);
             decide(slot);
         }
@@ -395,6 +398,8 @@ public final class ControllerCore {
             return;
         }
         PartitionState known = slot.known.state();
+        // Only the first change that applies is written, and its result calls this method again. The replacement of a
+        // failed leader comes first, because the partition is unavailable until then.
         PartitionState next = LeaderSelector.afterBrokerChange(known, brokers)
                 .or(() -> LeaderSelector.afterProcessDeath(known, brokers, dead))
                 .or(() -> afterAlteration(slot.id, known))

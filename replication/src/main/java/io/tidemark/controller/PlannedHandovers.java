@@ -91,6 +91,8 @@ final class PlannedHandovers {
             PartitionState known,
             @Nullable PartitionState next,
             Supplier<Map<Integer, BrokerRegistration>> live) {
+        // An election that declares a loss can replace a live leader whose log is corrupt. It must not wait for that
+        // leader to name a successor.
         boolean isPlanned = next != null
                 && !next.leader().equals(known.leader())
                 && next.loss().equals(known.loss())

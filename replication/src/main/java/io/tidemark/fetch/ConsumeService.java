@@ -391,6 +391,8 @@ public final class ConsumeService {
             Requester requester,
             ServedPartition partition,
             boolean expired) {
+        // Compaction runs on another thread. This is sampled before the read and removedBelow after it, so that a
+        // consumer cannot overlook a tombstone that is removed in between (R19).
         consume.safeBelow = partition.safeBelow();
         if (consume.fetchOffset < partition.logStartForClients()
                 || consume.fetchOffset > partition.log.logEndOffset()) {

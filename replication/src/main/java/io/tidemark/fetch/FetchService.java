@@ -133,6 +133,7 @@ public final class FetchService {
         for (FetchRequestDecoder.ForgottenDecoder f : request.forgotten()) {
             forget(session, f, nowNs);
         }
+        // The decoder is sequential, and the confirmations are the last group of the request.
         BarrierRounds.onConfirmed(session, request);
         serveLater(session);
     }
@@ -293,6 +294,8 @@ public final class FetchService {
                     ? ErrorCode.UNKNOWN_EPOCH
                     : entry.leaderEpoch < partition.leaderEpoch() ? ErrorCode.STALE_EPOCH : ErrorCode.NOT_LEADER;
         }
+        // This precedes onFollowerFetch, which takes the offset as an acknowledgement (R3). That method rejects any
+        // other epoch by itself.
         if (entry.leaderEpoch == partition.leaderEpoch()) {
             ErrorCode position = checkPosition(entry, partition);
             if (position != ErrorCode.NONE) {
@@ -452,6 +455,7 @@ public final class FetchService {
             entry.session.window.onSent(entry, reachedEnd, nowNs);
             partition.traffic().onSentToFollower(entry.payloadLength);
         }
+        // The read offset moves only with the next request, so an armed entry would be sent again.
         entry.armed = false;
         chosenBytes += entry.payloadLength;
         chosen[chosenCount++] = entry;

@@ -176,6 +176,7 @@ final class LeaderConnection implements ConnectionHandler {
     /** Closes the connection. It is reopened after a backoff. */
     void close() {
         Connection current = connection;
+        // Cleared first, so that onClosed ignores this close instead of reporting a lost leader.
         connection = null;
         if (current != null) {
             fail();
@@ -358,6 +359,7 @@ final class LeaderConnection implements ConnectionHandler {
         }
         ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.INVALID_FETCH_SESSION) {
+            // The leader also rejects the later requests of that session. Only the last reply starts a new one.
             if (newest) {
                 startSession();
             }
@@ -471,6 +473,7 @@ final class LeaderConnection implements ConnectionHandler {
             FollowedPartition partition = queued.removeFirst();
             if (partition.leader == this && partition.fetchQueued) {
                 partition.fetchQueued = false;
+                // Checked here instead of in enqueue, because the log can grow while the partition is queued (R7a).
                 partition.held = partition.needsFsyncBeforeFetch();
                 if (!partition.held) {
                     requested.add(partition);

@@ -74,6 +74,7 @@ final class ReplyApplier {
                 adoptTombstoneLimits(partition, p);
                 boolean ok = append(partition, partition.ahead.deferredStart, p, frame.buffer(), index);
                 if (!ok || partition.log.logEndOffset() != partition.requestedOffset) {
+                    // The request in flight asks for batches that do not continue this log.
                     partition.ignoreReplies();
                     fetchAgain(partition, ok);
                 }

@@ -180,6 +180,7 @@ public final class ServedPartition {
             return false;
         }
         int self = state.leader().broker();
+        // Replicas outside the ISR count too. One that missed a tombstone would keep the deleted value (R19).
         long followers = Math.min(cleanedByAll(state.assignment(), self), cleanedByAll(state.adding(), self));
         boolean hasRisen = compaction.onCleanedEverywhere(Math.min(log.cleanedOffset(), followers));
         if (hasRisen) {

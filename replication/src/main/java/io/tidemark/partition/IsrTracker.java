@@ -92,6 +92,7 @@ final class IsrTracker {
      * the stored ISR is below its minimum, or the ELR is not empty.
      */
     long acknowledgedByAll(long ownOffset) {
+        // An ELR member is electable but is not waited for, so it would lack whatever committed now (R1).
         if (!stored.hasMinIsr() || !stored.elr().isEmpty()) {
             return -1;
         }
@@ -174,8 +175,10 @@ final class IsrTracker {
             next = yielded(successor);
         }
         if (next == null && mustFenceHandover) {
+            // This changes only the partition epoch, which makes a delayed election conflict (R14a).
             next = stored.withIsr(stored.isr(), stored.elr());
         }
+        // During a handover, the state lists the members that are behind. This would clear that list (R14b).
         if (!handover.isActive()) {
             next = accepted.complete(stored, next);
         }

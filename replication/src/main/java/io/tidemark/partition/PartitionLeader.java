@@ -90,8 +90,8 @@ public final class PartitionLeader {
     }
 
     /**
-     * Handles a proposal that definitely failed. The current state goes to {@link #onStateCommitted} before or after
-     * this call. Late results of earlier proposals are ignored.
+     * Handles a proposal that definitely failed. A newer stored state must go to {@link #onStateCommitted} first,
+     * because it may contain the proposed member. Late results of earlier proposals are ignored.
      */
     public void onIsrProposalFailed(PartitionState proposed, long nowNs) {
         IsrTracker tracker = tracker();

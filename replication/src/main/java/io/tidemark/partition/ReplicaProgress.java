@@ -162,6 +162,7 @@ final class ReplicaProgress {
         if (storedIncarnation < 0 && proposedIncarnation < 0) {
             return Long.MAX_VALUE;
         }
+        // An entry stands for one process. Another process of that broker may have a different log (R6).
         boolean fetchedAsStored = storedIncarnation < 0 || storedIncarnation == incarnation;
         boolean fetchedAsProposed = proposedIncarnation < 0 || proposedIncarnation == incarnation;
         return fetchedAsStored && fetchedAsProposed ? fetchOffset : NEVER;

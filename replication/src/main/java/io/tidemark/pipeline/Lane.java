@@ -391,6 +391,7 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
             ring.moved();
             restart.afterAppend(event);
         } catch (OutOfMemoryError | StackOverflowError | LinkageError e) {
+            // If the log has grown, the producer table may lack the batch, and a rejection would not be enough.
             if (target != null && target.log.logEndOffset() == endOffset) {
                 requestFailures.reject(event, e);
             } else if (e instanceof OutOfMemoryError memory) {
@@ -475,6 +476,8 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
         for (int round = 0; round < FAULT_ROUNDS_MAX; round++) {
             if (fenceCause == null && !restart.isResetDue()) {
                 try {
+                    // The progress stage sends the fetch replies, so the service's batches and the new rounds come
+                    // before it. It can also raise high watermarks, so the replies that wait for those come after it.
                     service.beforeProgress();
                     barriers.startRounds();
                     progress.onBatchEnd(nowNs());

@@ -222,6 +222,7 @@ final class GroupPartition {
             // A leader can be replaced while its lease is valid, and would then return outdated offsets.
             boolean mayBeReplaced = exchange.request instanceof GroupRequest.FetchOffsets || !replica.hasLease();
             long round = mayBeReplaced ? replica.startRound() : NO_ROUND;
+            // Even a read waits for the log end, because the coordinator applies records before they are committed.
             held.add(new Held(
                     exchange, reply, bytes, replica.logEndOffset(), round, clock.getAsLong() + COMMIT_TIMEOUT_NS));
         }
@@ -247,6 +248,7 @@ final class GroupPartition {
         transactions.onProgress();
         while (!held.isEmpty() && held.element().endOffset <= replica.highWatermark() && isConfirmed(held.element())) {
             Held next = removeHeld();
+            // Checked again, because the lease or the ISR may have changed while the reply was held.
             GroupReply obstacle = obstacle(next.exchange.request);
             send(next.exchange, obstacle == null ? next.reply : obstacle);
         }

@@ -101,6 +101,7 @@ final class FollowerAppends {
 
     void onReplicaDiverged(ReplicationEvent event) {
         LanePartition partition = event.partition();
+        // A fetch reply passes the stages alone (see SocketRing), so the progress stage is not behind.
         PartitionFollower follower = partition == null ? null : partition.progress.follower();
         if (partition == null || follower == null || !partition.append.isFollowing()) {
             event.fail(ErrorCode.NOT_REPLICA, null);
@@ -119,6 +120,7 @@ final class FollowerAppends {
             if (target < partition.log.logEndOffset()
                     && compaction.allowsTruncation(event, partition, target)
                     && truncate(event, partition, target, partition.log::truncateTo)) {
+                // Otherwise a retry of a truncated batch would count as a duplicate once this broker leads (R11).
                 ProducerReplay.rebuild(partition.handle.producers(), partition.log);
             }
         } catch (StorageException e) {

@@ -104,6 +104,9 @@ final class LeaderAppends {
 
     private void check(ReplicationEvent event, LanePartition partition) {
         PartitionState state = partition.append.state();
+        // The progress stage can be behind, but only by produce requests (see RequestDispatcher.canBatch). Such a
+        // request changes the leader's answers below only if it was rejected with acks LEADER and NOT_LEADER. The
+        // reason for that rejection then still applies to this request.
         PartitionLeader leader = partition.progress.leader();
         int epoch = event.produce.leaderEpoch();
         int acks = event.produce.acks();
@@ -199,6 +202,7 @@ final class LeaderAppends {
                 && ForgottenProducers.rejectIfEvicted(event, partition, batch, check, wallClock.time())) {
             return;
         }
+        // A duplicate skips its conditions, because its first attempt has already moved the log end (R11a).
         if (event.produce.isConditional() && check != ProducerTable.Check.DUPLICATE) {
             faults.touch(partition);
             if (!conditions.admit(event, partition, batch, partition.append.leaderEpoch())) {
@@ -224,6 +228,7 @@ final class LeaderAppends {
                 }
             }
             case DUPLICATE -> {
+                // The original may be uncommitted. With acks ALL, the reply waits for the original's end (R11).
                 boolean hasAppendTime = rules.usesAppendTime()
                         || (rules.replacesFarTimestamps() && producers.duplicateTimestamp() != batch.maxTimestamp());
                 event.appendResult.alreadyStored(

@@ -81,6 +81,7 @@ final class RoleChanges {
         LanePartition partition = partitions.get(event.command.partitionId());
         event.resolve(partition);
         PartitionState state = event.command.stored();
+        // A fence clears the state. The late result of an ISR write must not give the role back.
         if (partition != null && state != null && partition.append.state() != null) {
             applyState(event, partition, state);
         }
@@ -103,6 +104,7 @@ final class RoleChanges {
         if (isNewRole && role == PartitionRole.LEADER) {
             LaneCounters.add(counters.leaderEpochs(), 1);
             try {
+                // Followers compare their logs with the epoch history, also before the first append (R2, R4).
                 partition.log.startEpoch(state.leaderEpoch());
             } catch (StorageException e) {
                 faults.onStorageError(event, partition, e);

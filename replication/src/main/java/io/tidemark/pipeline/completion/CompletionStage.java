@@ -79,6 +79,7 @@ public final class CompletionStage {
             case DELETE_RECORDS -> onDeleteRecords(event);
             case REPLY -> onReply(event);
             case APPLY_STATE, ISR_RESULT -> {
+                // Pending requests have no epoch. In a later one, other records could commit at their offsets.
                 if (event.stateChange.isNewRole() && partition != null) {
                     failPending(partition, ErrorCode.NOT_LEADER);
                 }

@@ -180,6 +180,7 @@ public final class ProgressStage {
             return;
         }
         if (leader != null) {
+            // The log may already have later requests of this batch, so this uses the request's own end.
             long nextOffset = event.appendResult.nextOffset();
             InboundConnection source = event.source();
             leader.onLogEnd(nextOffset, partition.log.logStartOffset(), nowNs);
@@ -262,6 +263,7 @@ public final class ProgressStage {
             partition.progress.moveHighWatermark(follower.highWatermark());
         }
         if (!event.hasFailed()) {
+            // The follower clamps the high watermark to its log end, so it has learned of the append first.
             FetchReply reply = event.fetchReply;
             long highWatermark = follower.onLeaderHighWatermark(reply.highWatermark(), partition.log.logStartOffset());
             partition.progress.moveHighWatermark(highWatermark);
@@ -325,6 +327,7 @@ public final class ProgressStage {
             leading.add(partition);
             partition.progress.lead(leader, leading.size() - 1);
             leader.begin(state, log.logStartOffset(), log.logEndOffset(), partition.progress.highWatermark(), nowNs);
+            // If this broker also led the previous epoch, its followers may still lack what it accepted then (R14b).
             leader.onAcceptedEarly(acceptedEnd);
             // A state can be older than the departure of an ISR member. The leader must see that departure too.
             leader.onBrokers(running, nowNs);
@@ -341,6 +344,7 @@ public final class ProgressStage {
             partition.followed.setDurability(state.durability());
             partition.followed.reads().reset();
             partition.served.follow(partition.followed);
+            // This also applies under the same leader, whose log may have changed in a missed epoch (R9).
             fetcher.follow(partition.followed, state.leader().broker(), state.leaderEpoch(), nowNs);
         } else {
             fetcher.unfollow(partition.followed);
@@ -397,6 +401,8 @@ public final class ProgressStage {
 
     private void onIsrResult(ReplicationEvent event) {
         LanePartition partition = event.partition();
+        // The stored state comes first. A conflict can also mean that the proposal was stored and then replaced, so the
+        // high watermark may still have to wait for the proposed member (R1).
         onState(event);
         PartitionLeader leader = partition == null ? null : partition.progress.leader();
         if (leader != null && event.command.outcome() == IsrOutcome.CONFLICT) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Other stages may read it, although this stage can be at another event. The completion stage reads the high
  * watermark, which only grows within an epoch, and the state. The append stage asks the leader whether it is handing
- * over, and the follower where to truncate. No event in the same batch can change those answers. Between events, {@code
+ * over, and the follower where to truncate. Each of those places explains why that is safe. Between events, {@code
  * FullLogs} tells the leader of a full disk.
  */
 public final class ProgressState {

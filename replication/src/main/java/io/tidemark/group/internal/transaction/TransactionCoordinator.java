@@ -102,6 +102,7 @@ public final class TransactionCoordinator {
         ids.start();
         expiry.start(nowMs);
         ids.forEachOpen((id, record) -> {
+            // The previous coordinator may have sent some markers. A leader skips one that it already has (R25).
             if (record.isEnding()) {
                 writeMarkers(id, record);
                 if (isOutdated(record)) {
@@ -395,6 +396,7 @@ public final class TransactionCoordinator {
         if (!hasNumber(add.transaction(), record.ref().number() + (begins ? 1 : 0))) {
             return wrongState(add, record);
         }
+        // The next record would replace the decision, which a successor needs until all markers are committed (R24).
         if (record.isEnding()) {
             return null;
         }
@@ -435,6 +437,7 @@ public final class TransactionCoordinator {
             return decide(end.id(), record.decided(end.commits()));
         }
         if (record.state() == State.ONGOING) {
+            // The record may lack partitions, so it must not commit. The abort that start has scheduled is due (R35).
             return error(ErrorCode.CONCURRENT_TRANSACTIONS, end.id(), "");
         }
         boolean isCommitted = record.state() == State.COMMITTING || record.state() == State.COMMITTED;
@@ -485,6 +488,7 @@ public final class TransactionCoordinator {
     private GroupReply decide(String id, TransactionRecord decided) {
         GroupReply stored = ids.store(id, decided);
         if (stored.code() == ErrorCode.NONE) {
+            // The decision is only appended so far. The host holds the markers until it is committed (R24).
             timeouts.remove(id);
             writeMarkers(id, decided);
         }
@@ -531,6 +535,7 @@ public final class TransactionCoordinator {
                 .filter(each -> timeouts.getOrDefault(each, 0L) <= nowMs)
                 .toList()) {
             TransactionRecord record = Objects.requireNonNull(ids.get(id));
+            // This repeats an abort that cannot be stored. A stored one removes the timeout.
             timeouts.put(id, nowMs + STORE_DELAY_MS);
             abort(
                     id,
