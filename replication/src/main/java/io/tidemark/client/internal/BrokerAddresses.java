@@ -2,8 +2,8 @@ package io.tidemark.client.internal;
 
 import io.tidemark.client.BrokersUnreachableException;
 import io.tidemark.client.ClientConfig;
-import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.HostPort;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;

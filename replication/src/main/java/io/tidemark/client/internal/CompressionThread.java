@@ -3,7 +3,7 @@ package io.tidemark.client.internal;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.ClientTask;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.log.thread.Workers;
 import io.tidemark.transport.NettyTransport;

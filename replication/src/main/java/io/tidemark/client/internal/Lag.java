@@ -7,7 +7,7 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.TidemarkException;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.TopicPartition;
 import java.time.Duration;

@@ -23,7 +23,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.SendCallback;
 import io.tidemark.client.TidemarkException;
-import io.tidemark.client.internal.agent.SafeDeque;
+import io.tidemark.client.internal.support.SafeDeque;
 import io.tidemark.log.Compression;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.InjectedError;

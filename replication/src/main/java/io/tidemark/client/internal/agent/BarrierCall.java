@@ -4,6 +4,7 @@ import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.NotEnoughReplicasException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;

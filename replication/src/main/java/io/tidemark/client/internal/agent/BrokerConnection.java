@@ -2,6 +2,7 @@ package io.tidemark.client.internal.agent;
 
 import io.tidemark.client.AuthenticationException;
 import io.tidemark.client.BrokerDescription;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.text.LogText;
 import io.tidemark.transport.AuthenticationFailure;
 import io.tidemark.transport.Connection;

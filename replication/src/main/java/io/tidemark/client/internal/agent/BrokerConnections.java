@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.agent;
 
 import io.tidemark.client.AuthenticationException;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.transport.Transport;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.agent;
 
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
 import java.util.ArrayList;

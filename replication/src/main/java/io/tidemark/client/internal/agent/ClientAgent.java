@@ -5,6 +5,8 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.client.internal.support.TopicNames;
 import io.tidemark.log.thread.Headroom;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.transport.IdleYield;

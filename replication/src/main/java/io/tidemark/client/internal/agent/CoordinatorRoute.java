@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.agent;
 
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.wire.GroupReply.Location;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.TransactionRequest;

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.agent;
 
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
 import java.util.concurrent.CompletableFuture;
 

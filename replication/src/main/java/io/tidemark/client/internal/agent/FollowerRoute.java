@@ -3,6 +3,7 @@ package io.tidemark.client.internal.agent;
 import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.support.Deadlines;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

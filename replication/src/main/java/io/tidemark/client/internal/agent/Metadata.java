@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.agent;
 
 import io.tidemark.client.AuthorizationException;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.security.Principal;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;

@@ -3,6 +3,7 @@ package io.tidemark.client.internal.agent;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;

@@ -1,7 +1,7 @@
 package io.tidemark.client.internal.consumer;
 
 import io.tidemark.client.TidemarkException;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import java.util.Iterator;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

@@ -3,7 +3,7 @@ package io.tidemark.client.internal.consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ReadFrom;
 import io.tidemark.client.internal.agent.ClientAgent;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.text.LogText;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,8 +1,8 @@
 package io.tidemark.client.internal.consumer;
 
-import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.FollowerRoute;
 import io.tidemark.client.internal.agent.LeaderRoute;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.transport.ReceivedBatches;
 import java.util.List;
 import java.util.UUID;

@@ -1,6 +1,6 @@
 package io.tidemark.client.internal.consumer;
 
-import io.tidemark.client.internal.agent.SafeDeque;
+import io.tidemark.client.internal.support.SafeDeque;
 import io.tidemark.metrics.internal.Counter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

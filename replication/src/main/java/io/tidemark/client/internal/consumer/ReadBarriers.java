@@ -3,7 +3,7 @@ package io.tidemark.client.internal.consumer;
 import io.tidemark.client.BackPressureException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Headroom;
 import java.util.Collection;

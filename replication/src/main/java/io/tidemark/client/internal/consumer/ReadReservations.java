@@ -1,8 +1,8 @@
 package io.tidemark.client.internal.consumer;
 
 import io.tidemark.client.internal.agent.BrokerConnection;
-import io.tidemark.client.internal.agent.Deadlines;
-import io.tidemark.client.internal.agent.SafeDeque;
+import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.client.internal.support.SafeDeque;
 import java.util.ArrayDeque;
 
 /**

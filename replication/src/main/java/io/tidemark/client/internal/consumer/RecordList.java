@@ -3,7 +3,7 @@ package io.tidemark.client.internal.consumer;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.RecordHandler;
 import io.tidemark.client.RecordView;
-import io.tidemark.client.internal.agent.RecordSizes;
+import io.tidemark.client.internal.support.RecordSizes;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -2,9 +2,9 @@ package io.tidemark.client.internal.consumer;
 
 import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.Metadata;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.group.ConsumerProtocol;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;

@@ -3,7 +3,7 @@ package io.tidemark.client.internal.listener;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Message;
 import io.tidemark.client.ProducerRecord;
-import io.tidemark.client.internal.agent.RecordSizes;
+import io.tidemark.client.internal.support.RecordSizes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.RecordHandler;
 import io.tidemark.client.RecordView;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
 import java.util.Collection;
 import java.util.HashMap;

@@ -2,7 +2,7 @@ package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.text.LogText;

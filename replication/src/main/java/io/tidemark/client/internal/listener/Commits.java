@@ -2,7 +2,7 @@ package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.Consumer;
 import io.tidemark.client.OffsetAndMetadata;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.OffsetAndMetadata;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

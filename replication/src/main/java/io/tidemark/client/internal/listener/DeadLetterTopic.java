@@ -9,7 +9,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.BatchLimit;
-import io.tidemark.client.internal.agent.RecordSizes;
+import io.tidemark.client.internal.support.RecordSizes;
 import io.tidemark.log.RecordHeaders;
 import io.tidemark.wire.ErrorCode;
 import java.util.Map;

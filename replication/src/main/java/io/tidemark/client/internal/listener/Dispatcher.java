@@ -8,7 +8,7 @@ import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.WakeupException;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Runner;

@@ -5,7 +5,7 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.TidemarkException;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metrics.internal.Counter;
 import io.tidemark.metrics.internal.MetricName;

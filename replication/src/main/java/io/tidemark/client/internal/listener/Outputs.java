@@ -7,7 +7,7 @@ import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.SendCallback;
 import io.tidemark.client.TidemarkException;
-import io.tidemark.client.internal.agent.SafeDeque;
+import io.tidemark.client.internal.support.SafeDeque;
 import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayDeque;

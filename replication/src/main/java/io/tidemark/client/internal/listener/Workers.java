@@ -1,6 +1,6 @@
 package io.tidemark.client.internal.listener;
 
-import io.tidemark.client.internal.agent.SafeDeque;
+import io.tidemark.client.internal.support.SafeDeque;
 import io.tidemark.log.thread.Runner;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;

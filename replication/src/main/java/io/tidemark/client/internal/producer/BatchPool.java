@@ -1,7 +1,7 @@
 package io.tidemark.client.internal.producer;
 
-import io.tidemark.client.internal.agent.Deadlines;
-import io.tidemark.client.internal.agent.SafeDeque;
+import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.client.internal.support.SafeDeque;
 import io.tidemark.metrics.internal.Counter;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;

@@ -1,7 +1,7 @@
 package io.tidemark.client.internal.producer;
 
 import io.tidemark.client.TidemarkException;
-import io.tidemark.client.internal.agent.SafeDeque;
+import io.tidemark.client.internal.support.SafeDeque;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Compression;
 import io.tidemark.log.thread.Runner;

@@ -6,7 +6,7 @@ import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.ClientAgent;
-import io.tidemark.client.internal.agent.SafeDeque;
+import io.tidemark.client.internal.support.SafeDeque;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidemark.client.internal.producer;
 
 import io.tidemark.client.TidemarkException;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.text.LogText;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

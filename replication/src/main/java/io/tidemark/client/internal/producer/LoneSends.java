@@ -4,7 +4,7 @@ import io.tidemark.client.Acks;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.internal.agent.BrokerConnection;
 import io.tidemark.client.internal.agent.ClientAgent;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.Compression;
 import io.tidemark.log.thread.Headroom;
 import io.tidemark.transport.local.AwaitedReply;

@@ -2,10 +2,10 @@ package io.tidemark.client.internal.producer;
 
 import io.tidemark.client.OffsetCallback;
 import io.tidemark.client.internal.agent.ClientAgent;
-import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.LeaderRoute;
 import io.tidemark.client.internal.agent.Metadata;
-import io.tidemark.client.internal.agent.SafeDeque;
+import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.client.internal.support.SafeDeque;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.thread.Headroom;
 import java.util.ArrayDeque;

@@ -1,7 +1,7 @@
 package io.tidemark.client.internal.producer;
 
 import io.tidemark.client.internal.agent.Calls;
-import io.tidemark.client.internal.agent.Deadlines;
+import io.tidemark.client.internal.support.Deadlines;
 import org.jspecify.annotations.Nullable;
 
 /**

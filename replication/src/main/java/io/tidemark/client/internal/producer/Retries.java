@@ -8,8 +8,8 @@ import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.BrokerConnection;
 import io.tidemark.client.internal.agent.BrokerConnections;
 import io.tidemark.client.internal.agent.ClientAgent;
-import io.tidemark.client.internal.agent.Deadlines;
 import io.tidemark.client.internal.agent.Metadata;
+import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.wire.ErrorCode;
 
 /** How long a batch waits before it is sent again, and how it fails when it may not be. Client thread only. */

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.support.Deadlines;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;

@@ -2,6 +2,7 @@ package io.tidemark.client.internal.producer;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -13,6 +14,7 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.OffsetCallback;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.SendCallback;
 import io.tidemark.log.RecordHeaders;
@@ -169,6 +171,21 @@ class SendBufferTest {
         read(2000)
                 .forEach(record -> checks.remove(new RecordPosition("t", record.partition(), record.offset()))
                         .accept(record));
+    }
+
+    @Test
+    void shouldCopyEveryFormOfADeferredValue() {
+        byte[] value = {1, 2, 3, 4, 5};
+        for (int kind = 0; kind < 16; kind++) {
+            ByteBuffer buffer = buffer(value, kind);
+            for (Object form : List.of(value, new ProducerRecord("t", value), buffer, view(buffer))) {
+                byte[] copy = RecordContent.copy(form, RecordContent.WHOLE);
+                assertArrayEquals(value, copy);
+                assertNotSame(value, copy);
+            }
+            assertArrayEquals(value, RecordContent.copy(Buffers.wrap(buffer), RecordContent.range(3, value.length)));
+            assertEquals(3, buffer.position());
+        }
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.tidemark.client.internal.agent;
+package io.tidemark.client.internal.support;
 
 import java.time.Duration;
 import java.util.Objects;

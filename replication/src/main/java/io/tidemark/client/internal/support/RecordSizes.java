@@ -1,4 +1,4 @@
-package io.tidemark.client.internal.agent;
+package io.tidemark.client.internal.support;
 
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.ProducerRecord;

@@ -1,4 +1,4 @@
-package io.tidemark.client.internal.agent;
+package io.tidemark.client.internal.support;
 
 import java.util.ArrayDeque;
 import java.util.Collections;
