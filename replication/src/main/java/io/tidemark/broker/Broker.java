@@ -74,11 +74,11 @@ public final class Broker implements AutoCloseable {
                 SystemDependencies.nanoClock(),
                 SystemDependencies.epochClock());
         this.port = port;
-        this.database = new DatabaseRisks(lifecycle.moves().agents());
+        this.database = new DatabaseRisks(lifecycle.agents());
         this.clients = new EmbeddedClients(
                 config,
                 port,
-                lifecycle.lanes(),
+                lifecycle.agents().lanes(),
                 lifecycle.security(),
                 lifecycle::requireCluster,
                 database::waitsForPool);
@@ -144,15 +144,7 @@ public final class Broker implements AutoCloseable {
         try {
             listeners.forEach(monitor::addListener);
             Broker broker = new Broker(config, lifecycle, monitor, lifecycle.start(shared));
-            lifecycle
-                    .http()
-                    .ifPresent(http -> http.attach(
-                            broker,
-                            lifecycle.metrics(),
-                            broker.sampler,
-                            SystemDependencies.nanoClock(),
-                            SystemDependencies.epochClock()));
-            lifecycle.finishStart();
+            lifecycle.finishStart(broker.sampler);
             LOG.info(
                     "broker {} started: version={}, address={}, dataDirectory={}",
                     config.brokerId(),
@@ -161,7 +153,7 @@ public final class Broker implements AutoCloseable {
                     config.dataDirectory());
             lifecycle
                     .security()
-                    .warnIfExposed(lifecycle.lanes().get(0).address().join());
+                    .warnIfExposed(lifecycle.agents().lanes().get(0).address().join());
             List<String> hosts = lifecycle.metrics().image().brokers().values().stream()
                     .map(BrokerRegistration::host)
                     .toList();
@@ -277,7 +269,7 @@ public final class Broker implements AutoCloseable {
      * @throws IllegalStateException if the broker is closed, or has failed and uses {@code local:}
      */
     public Client client(ClientConfig clientConfig) {
-        return clients.open(Objects.requireNonNull(clientConfig, "clientConfig"));
+        return clients.open(Objects.requireNonNull(clientConfig, "clientConfig"), null);
     }
 
     /**
@@ -354,7 +346,7 @@ public final class Broker implements AutoCloseable {
 
     /** Returns a snapshot of the counters since startup, such as {@code isr.shrinks} and {@code records.appended}. */
     public Map<String, Long> counters() {
-        return lifecycle.counters();
+        return lifecycle.agents().counters();
     }
 
     /**

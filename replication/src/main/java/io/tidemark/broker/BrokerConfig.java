@@ -108,12 +108,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
      * @throws IllegalArgumentException listing every invalid or conflicting value
      */
     public BrokerConfig {
-        ConfigProblems problems = new ConfigProblems();
-        for (BrokerSetting<?> setting : BrokerSetting.all()) {
-            setting.check(values.byName, problems);
-        }
-        problems.checkRules(values.byName);
-        problems.throwIfAny();
+        new ConfigRules().check(values.byName);
     }
 
     boolean isGiven(BrokerSetting<?> setting) {
@@ -980,7 +975,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
         public BrokerConfig build() {
             Map<String, Object> resolved = new HashMap<>(values);
             resolved.replace(BrokerSetting.ADVERTISED_HOST.name(), "", DefaultHost.advertised(values));
-            MemoryDefaults.resolve(resolved, given);
+            BrokerSetting.deriveDefaults(resolved, given);
             return new BrokerConfig(new Values(resolved, given));
         }
     }

@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
+import io.tidemark.broker.internal.ClusterSampler;
 import io.tidemark.broker.internal.DiskCalls;
 import io.tidemark.broker.internal.DiskProbe;
 import io.tidemark.broker.internal.FlushAgent;
@@ -32,7 +33,6 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.ServiceLoader;
@@ -105,7 +105,7 @@ final class BrokerLifecycle {
      */
     int start(Optional<Coordination> shared) {
         isStoreShared = shared.isPresent();
-        MemoryDefaults.warning(config)
+        ConfigRules.memoryWarning(config)
                 .ifPresent(details ->
                         LOG.warn("broker {} can run out of memory under load: {}", config.brokerId(), details));
         checkStart();
@@ -169,8 +169,13 @@ final class BrokerLifecycle {
         return created.advertisedPort();
     }
 
-    /** The state comes first, so that a broker that starts fenced answers no Kafka client from empty metadata. */
-    void finishStart() {
+    /** Shows the started broker to HTTP clients, the listeners and Kafka clients. */
+    void finishStart(ClusterSampler sampler) {
+        if (http != null) {
+            http.attach(
+                    monitor::state, agents()::counters, metrics(), sampler, nanoClock, SystemDependencies.epochClock());
+        }
+        // The state comes first, so that a broker that starts fenced answers no Kafka client from empty metadata.
         monitor.started();
         if (kafka != null) {
             kafka.startServing();
@@ -239,9 +244,8 @@ final class BrokerLifecycle {
         return new BrokerStartException("the start was interrupted: brokerId=" + config.brokerId(), cause);
     }
 
-    Map<String, Long> counters() {
-        BrokerAgents current = agents;
-        return current == null ? Map.of() : current.counters();
+    BrokerAgents agents() {
+        return Objects.requireNonNull(agents, "the broker was not started");
     }
 
     /** Thread-safe, also during the start. */
@@ -263,12 +267,7 @@ final class BrokerLifecycle {
     }
 
     CoordinationMove moves() {
-        return new CoordinationMove(config, Objects.requireNonNull(agents), stores, security, invoker);
-    }
-
-    List<LaneAgent> lanes() {
-        BrokerAgents current = agents;
-        return current == null ? List.of() : current.lanes();
+        return new CoordinationMove(config, agents(), stores, security, invoker);
     }
 
     /** Throws if the broker has failed and no other can take over, so that its embedded clients would wait in vain. */

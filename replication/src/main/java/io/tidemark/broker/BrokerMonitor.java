@@ -190,14 +190,12 @@ final class BrokerMonitor implements ConductorObserver {
         enterFailed(text, cause == null ? new IllegalStateException(text) : cause);
     }
 
-    /** Records a failure without logging it. Returns false if the broker has already failed or closed. */
-    synchronized boolean enterFailed(String reason, Throwable cause) {
-        if (hasEnded()) {
-            return false;
+    /** Records a failure without logging it, unless the broker has already failed or closed. */
+    synchronized void enterFailed(String reason, Throwable cause) {
+        if (!hasEnded()) {
+            loseAll();
+            publish(new BrokerState(Status.FAILED, reason, Optional.of(cause)));
         }
-        loseAll();
-        publish(new BrokerState(Status.FAILED, reason, Optional.of(cause)));
-        return true;
     }
 
     @Override

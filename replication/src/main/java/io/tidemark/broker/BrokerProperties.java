@@ -167,7 +167,7 @@ final class BrokerProperties {
         Map<String, BiConsumer<BrokerConfig.Builder, String>> setters = new TreeMap<>();
         for (BrokerSetting<?> setting : BrokerSetting.all()) {
             if (!setting.key().isEmpty()) {
-                setters.put(setting.key(), setting::parseInto);
+                setters.put(setting.key(), setterOf(setting));
             }
         }
         for (String name : TopicConfig.NAMES_WITH_DEFAULT) {
@@ -206,5 +206,9 @@ final class BrokerProperties {
                 "leader.election.wait.time.ms",
                 (builder, text) -> builder.controller(config -> config.withLeaderElectionWaitTime(parseMillis(text))));
         return setters;
+    }
+
+    private static <T> BiConsumer<BrokerConfig.Builder, String> setterOf(BrokerSetting<T> setting) {
+        return (builder, text) -> builder.set(setting, setting.parser().apply(text));
     }
 }

@@ -21,6 +21,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -35,7 +36,7 @@ import java.util.stream.Collectors;
  *
  * <p>To add a setting, declare a constant here and give {@link BrokerConfig} an accessor and a builder method. Parsing,
  * range checks, equality and {@code toString} follow from the constant. Other checks go in
- * {@link ConfigProblems#checkRules}. The manual and the starter's metadata are generated from the comments that start
+ * {@link ConfigRules}. The manual and the starter's metadata are generated from the comments that start
  * with "Key"; see CONTRIBUTING.md.
  *
  * @param name the name of the accessor, used in error messages
@@ -46,6 +47,8 @@ record BrokerSetting<T>(
     private static final int KIB = 1024;
     private static final int MIB = 1024 * KIB;
     private static final int GIB = 1024 * MIB;
+    private static final int DEFAULT_LANES_MAX = 8;
+    private static final int PROCESSORS_PER_LANE = 4;
     /** Disables a limit in a properties file, as in Kafka. */
     private static final long NO_LIMIT = -1;
     /** Filled in declaration order during class initialization, and never changed afterwards. */
@@ -100,7 +103,7 @@ record BrokerSetting<T>(
             of("autoCreateTopics", "auto.create.topics.enable", true, BrokerSetting::parseBoolean);
     // Key lanes (Process): Threads that serve partitions. Default: One per four processors, 1 to 8.
     static final BrokerSetting<Integer> LANES =
-            integer("lanes", "lanes", SystemDependencies.lanesByProcessors(), 1, PartitionLanes.LANES_MAX);
+            integer("lanes", "lanes", lanesByProcessors(), 1, PartitionLanes.LANES_MAX);
     // Key rack (Process): Failure zone for replica placement and for follower reads; up to 255 characters.
     static final BrokerSetting<String> RACK = text("rack", "rack", "");
     // Key replica.selector.class (Process): `org.apache.kafka.common.replica.RackAwareReplicaSelector` sends Kafka
@@ -294,6 +297,21 @@ record BrokerSetting<T>(
         return Collections.unmodifiableList(ALL);
     }
 
+    /** Replaces the values of the settings that depend on {@code memory.bytes}, unless their names are given. */
+    static void deriveDefaults(Map<String, Object> values, Set<String> given) {
+        // A value below the minimum is reported once, not again for each dependent setting.
+        long memoryBytes = Math.max(MemoryDefaults.MEMORY_BYTES_MIN, MEMORY_BYTES.get(values));
+        Map<String, Object> derived = new HashMap<>();
+        derived.put(CONNECTIONS_MAX.name, MemoryDefaults.connectionsMax(memoryBytes, SECURITY.get(values)));
+        derived.put(REQUEST_MEMORY_BYTES.name, MemoryDefaults.requestBytes(memoryBytes));
+        derived.put(GROUP_MEMORY_BYTES.name, MemoryDefaults.groupBytes(memoryBytes));
+        derived.put(TRANSACTIONAL_ID_MEMORY_BYTES.name, MemoryDefaults.transactionalIdBytes(memoryBytes));
+        derived.put(RECOVERY_THREADS.name, MemoryDefaults.recoveryThreads(memoryBytes));
+        derived.put(CLEANER_MEMORY_BYTES.name, MemoryDefaults.cleanerBytes(memoryBytes));
+        derived.keySet().removeAll(given);
+        values.putAll(derived);
+    }
+
     static boolean isReplicaSelector(String className) {
         return className.isEmpty() || className.equals(BrokerConfig.RACK_AWARE_REPLICA_SELECTOR);
     }
@@ -309,10 +327,6 @@ record BrokerSetting<T>(
 
     void checkText(String text, ConfigProblems problems) {
         validator.accept(parser.apply(text), problems);
-    }
-
-    void parseInto(BrokerConfig.Builder builder, String text) {
-        builder.set(this, parser.apply(text));
     }
 
     private static <T> BrokerSetting<T> of(
@@ -422,5 +436,14 @@ record BrokerSetting<T>(
     private static long parseLimit(String text) {
         long value = Long.parseLong(text);
         return value == NO_LIMIT ? LogConfig.UNLIMITED : value;
+    }
+
+    /**
+     * Returns the default lane count: one per four processors, 1 to 8. Clients, followers and other broker threads need
+     * processors too; on two processors, a second lane improved neither cost per record nor latency.
+     */
+    private static int lanesByProcessors() {
+        return Math.max(
+                1, Math.min(DEFAULT_LANES_MAX, Runtime.getRuntime().availableProcessors() / PROCESSORS_PER_LANE));
     }
 }

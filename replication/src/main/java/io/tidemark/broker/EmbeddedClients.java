@@ -43,10 +43,6 @@ final class EmbeddedClients {
         this.brokerNetwork = SystemDependencies.withLogin(NettyTransport.factory(security.tls()), broker, security);
     }
 
-    Client open(ClientConfig config) {
-        return open(config, null);
-    }
-
     /** A client with a principal never borrows the broker's identity, which has all rights on other brokers. */
     synchronized Client open(ClientConfig config, @Nullable Principal principal) {
         if (closed) {

@@ -4,10 +4,6 @@ import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.transport.NettyTransport;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 
 /** Derives the defaults of the memory settings from {@code memory.bytes}. */
 final class MemoryDefaults {
@@ -38,32 +34,6 @@ final class MemoryDefaults {
         return Math.max(MEMORY_BYTES_MIN, 2 * Math.min(heapBytes / 4, directBytes));
     }
 
-    /** Returns a warning if the budgets, with those that are set separately, do not fit the JVM. */
-    static Optional<String> warning(BrokerConfig config) {
-        return warning(config, Runtime.getRuntime().maxMemory(), NettyTransport.directMemoryMax());
-    }
-
-    static Optional<String> warning(BrokerConfig config, long heapBytes, long directBytes) {
-        long memoryBytes = config.memoryBytes();
-        // A double, because a setting may be Long.MAX_VALUE.
-        double total = (double) memoryBytes
-                + ((double) config.connectionsMax() - connectionsMax(memoryBytes, config.security()))
-                        * bytesPerConnection(config.security())
-                + (config.requestMemoryBytes() - requestBytes(memoryBytes))
-                + (config.groupMemoryBytes() - groupBytes(memoryBytes))
-                + config.transactionalIdMemoryBytes()
-                + (config.cleanerMemoryBytes() - cleanerBytes(memoryBytes));
-        if (total <= heapBytes && config.requestMemoryBytes() <= directBytes / 2) {
-            return Optional.empty();
-        }
-        return Optional.of("memory.bytes=" + memoryBytes + ", max.connections=" + config.connectionsMax()
-                + ", queued.max.request.bytes=" + config.requestMemoryBytes() + ", group.memory.bytes="
-                + config.groupMemoryBytes() + ", transactional.id.memory.bytes=" + config.transactionalIdMemoryBytes()
-                + ", cleaner.memory.bytes=" + config.cleanerMemoryBytes() + ", heapBytes="
-                + heapBytes + ", directBytes=" + directBytes
-                + "; lower these settings, or raise -Xmx and -XX:MaxDirectMemorySize");
-    }
-
     static long bytesPerConnection(SecurityConfig security) {
         return security.keyStore().isPresent() ? BYTES_PER_TLS_CONNECTION : BYTES_PER_CONNECTION;
     }
@@ -81,18 +51,18 @@ final class MemoryDefaults {
     }
 
     /** Most of it can be direct memory, which requests, logs and the host need too. */
-    static long replyBytes(BrokerConfig config) {
-        long share = MemoryShare.REPLIES.of(config.memoryBytes());
-        return Math.min(share - workingBytes(config), NettyTransport.directMemoryMax() / 4);
+    static long replyBytes(long memoryBytes, int lanes) {
+        long share = MemoryShare.REPLIES.of(memoryBytes);
+        return Math.min(share - workingBytes(memoryBytes, lanes), NettyTransport.directMemoryMax() / 4);
     }
 
     /**
      * Returns what is set aside for the lanes' codecs and for compaction's buffers. Those cannot wait for memory, so it
      * is taken from the replies, which can.
      */
-    static long workingBytes(BrokerConfig config) {
-        long needed = config.lanes() * CODEC_BYTES_PER_LANE + COMPACTION_BUFFER_BYTES;
-        return Math.min(needed, MemoryShare.REPLIES.of(config.memoryBytes()) / 10 * 3);
+    static long workingBytes(long memoryBytes, int lanes) {
+        long needed = lanes * CODEC_BYTES_PER_LANE + COMPACTION_BUFFER_BYTES;
+        return Math.min(needed, MemoryShare.REPLIES.of(memoryBytes) / 10 * 3);
     }
 
     static long groupBytes(long memoryBytes) {
@@ -111,26 +81,5 @@ final class MemoryDefaults {
     static int recoveryThreads(long memoryBytes) {
         long threads = Math.min(memoryBytes, NettyTransport.directMemoryMax() / 2) / BYTES_PER_RECOVERY_THREAD;
         return (int) Math.max(RECOVERY_THREADS_MIN, Math.min(RECOVERY_THREADS_MAX, threads));
-    }
-
-    /** Replaces the values of the dependent settings whose names are not given. */
-    static void resolve(Map<String, Object> values, Set<String> given) {
-        // A value below the minimum is reported once, not again for each dependent setting.
-        long memoryBytes = Math.max(MEMORY_BYTES_MIN, BrokerSetting.MEMORY_BYTES.get(values));
-        Map<String, Object> derived = new HashMap<>(Map.of(
-                BrokerSetting.CONNECTIONS_MAX.name(),
-                connectionsMax(memoryBytes, BrokerSetting.SECURITY.get(values)),
-                BrokerSetting.REQUEST_MEMORY_BYTES.name(),
-                requestBytes(memoryBytes),
-                BrokerSetting.GROUP_MEMORY_BYTES.name(),
-                groupBytes(memoryBytes),
-                BrokerSetting.TRANSACTIONAL_ID_MEMORY_BYTES.name(),
-                transactionalIdBytes(memoryBytes),
-                BrokerSetting.RECOVERY_THREADS.name(),
-                recoveryThreads(memoryBytes),
-                BrokerSetting.CLEANER_MEMORY_BYTES.name(),
-                cleanerBytes(memoryBytes)));
-        derived.keySet().removeAll(given);
-        values.putAll(derived);
     }
 }

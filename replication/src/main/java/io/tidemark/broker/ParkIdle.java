@@ -26,9 +26,4 @@ final class ParkIdle implements IdleStrategy {
     public void reset() {
         // There is no state.
     }
-
-    @Override
-    public String alias() {
-        return "park";
-    }
 }

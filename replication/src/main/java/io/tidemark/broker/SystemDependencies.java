@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.DiskCalls;
 import io.tidemark.broker.internal.MemoryShare;
+import io.tidemark.conductor.session.StoreOpener;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.thread.Runner;
@@ -26,9 +27,6 @@ import org.agrona.concurrent.SystemNanoClock;
 
 /** The broker's only source of threads, system clocks and randomness. All other classes have them injected. */
 final class SystemDependencies {
-    private static final int LANES_MAX = 8;
-    private static final int PROCESSORS_PER_LANE = 4;
-
     private SystemDependencies() {}
 
     static NanoClock nanoClock() {
@@ -44,17 +42,9 @@ final class SystemDependencies {
         return new SecureRandom();
     }
 
-    /**
-     * Returns the default lane count: one per four processors, 1 to 8. Clients, followers and other broker threads need
-     * processors too; on two processors, a second lane improved neither cost per record nor latency.
-     */
-    static int lanesByProcessors() {
-        return Math.max(1, Math.min(LANES_MAX, Runtime.getRuntime().availableProcessors() / PROCESSORS_PER_LANE));
-    }
-
     /** Returns the real clocks, network and file system. */
     static BrokerAgents.Dependencies ofBroker(
-            BrokerConfig config, BrokerSecurity security, InboundLimits limits, StoreClients stores, DiskCalls disk) {
+            BrokerConfig config, BrokerSecurity security, InboundLimits limits, StoreOpener stores, DiskCalls disk) {
         return new BrokerAgents.Dependencies(
                 nanoClock(),
                 epochClock(),
@@ -83,7 +73,7 @@ final class SystemDependencies {
                 new ConnectionQuota(config.connectionsMax(), config.connectionsPerIpMax()),
                 new RequestMemory(config.requestMemoryBytes()),
                 new RequestMemory(MemoryShare.BROKER_REQUESTS.of(config.memoryBytes())),
-                new ReplyMemory(MemoryDefaults.replyBytes(config)),
+                new ReplyMemory(MemoryDefaults.replyBytes(config.memoryBytes(), config.lanes())),
                 new InboundLimits.Timeouts(
                         config.handshakeTimeout().toNanos(),
                         config.transferTimeout().toNanos(),

@@ -22,7 +22,7 @@ class FailedAllocationTest {
             field.setAccessible(true);
             BrokerLifecycle lifecycle = (BrokerLifecycle) field.get(broker);
             for (int round = 1; round <= 2; round++) {
-                lifecycle.lanes().get(0).proxy().release(new PartitionId(new UUID(0, 0), 0), () -> {
+                lifecycle.agents().lanes().get(0).proxy().release(new PartitionId(new UUID(0, 0), 0), () -> {
                     throw new OutOfMemoryError("injected");
                 });
                 assertEquals(

@@ -34,10 +34,11 @@ class MemoryDefaultsTest {
     @Test
     void shouldSetAsideWorkingMemoryFromTheReplies() {
         BrokerConfig large = config(256 * MIB).lanes(1).build();
-        assertEquals(11 * MIB, MemoryDefaults.workingBytes(large));
-        assertEquals(Math.min(29 * MIB, NettyTransport.directMemoryMax() / 4), MemoryDefaults.replyBytes(large));
+        assertEquals(11 * MIB, MemoryDefaults.workingBytes(large.memoryBytes(), large.lanes()));
         assertEquals(
-                7 * MIB, MemoryDefaults.replyBytes(config(64 * MIB).lanes(16).build()));
+                Math.min(29 * MIB, NettyTransport.directMemoryMax() / 4),
+                MemoryDefaults.replyBytes(large.memoryBytes(), large.lanes()));
+        assertEquals(7 * MIB, MemoryDefaults.replyBytes(64 * MIB, 16));
     }
 
     @Test
@@ -85,10 +86,10 @@ class MemoryDefaultsTest {
         BrokerConfig fitting = config(64 * MIB).build();
         BrokerConfig groups = config(64 * MIB).groupMemoryBytes(Long.MAX_VALUE).build();
 
-        assertEquals(Optional.empty(), MemoryDefaults.warning(fitting, 76 * MIB, 20 * MIB));
-        assertTrue(MemoryDefaults.warning(fitting, 76 * MIB - 1, 20 * MIB).isPresent());
-        assertTrue(MemoryDefaults.warning(fitting, 76 * MIB, 20 * MIB - 1).isPresent());
-        assertTrue(MemoryDefaults.warning(groups, 128 * MIB, 128 * MIB)
+        assertEquals(Optional.empty(), ConfigRules.memoryWarning(fitting, 76 * MIB, 20 * MIB));
+        assertTrue(ConfigRules.memoryWarning(fitting, 76 * MIB - 1, 20 * MIB).isPresent());
+        assertTrue(ConfigRules.memoryWarning(fitting, 76 * MIB, 20 * MIB - 1).isPresent());
+        assertTrue(ConfigRules.memoryWarning(groups, 128 * MIB, 128 * MIB)
                 .orElseThrow()
                 .contains("group.memory.bytes=" + Long.MAX_VALUE));
     }

@@ -2,9 +2,9 @@ package io.tidemark.broker.internal.http;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
+import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
 import io.tidemark.broker.internal.ClusterSampler;
@@ -123,7 +123,12 @@ public final class BrokerHttp {
 
     /** Enables the endpoints that need a started broker. */
     public void attach(
-            Broker broker, BrokerMetrics local, ClusterSampler sampler, NanoClock clock, EpochClock wallClock) {
+            Supplier<BrokerState> state,
+            Supplier<Map<String, Long>> counters,
+            BrokerMetrics local,
+            ClusterSampler sampler,
+            NanoClock clock,
+            EpochClock wallClock) {
         Supplier<ClusterImage> image = local::image;
         TopicSettings settings = new TopicSettings(local.config());
         long startTimeMs = wallClock.time();
@@ -141,7 +146,7 @@ public final class BrokerHttp {
                 clock,
                 () -> image.get().topics().stream().noneMatch(TopicState::isInternal)
                         || sampler.latestOfOwnGroups().timeMs() > 0,
-                () -> scrape(broker.metrics()));
+                () -> scrape(local.snapshot(state.get(), sampler)));
         SharedRenderer cluster =
                 new SharedRenderer(worker, clock, () -> sampler.latest().timeMs() > 0, () -> {
                     ClusterImage current = image.get();
@@ -149,7 +154,7 @@ public final class BrokerHttp {
                     history.update(current, nowMs);
                     var topics = new TopicStatus(settings, local.replicaSizes(), local.topicTraffic());
                     var self = new ClusterStatus.Self(
-                            config.brokerId(), startTimeMs, broker.state(), broker.counters(), topics, ensemble.get());
+                            config.brokerId(), startTimeMs, state.get(), counters.get(), topics, ensemble.get());
                     return new ClusterStatus(self, current, sampler.latest(), history.changes(), nowMs).reply();
                 });
         renderers = Map.of(METRICS, metrics, CLUSTER, cluster);
