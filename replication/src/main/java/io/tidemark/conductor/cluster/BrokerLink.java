@@ -90,7 +90,6 @@ public final class BrokerLink implements ConnectionHandler {
     private List<StoredPartition> sent = List.of();
     private List<UUID> sentDeletions = List.of();
     private @Nullable Connection connection;
-    private int peerVersion;
     private boolean isReady;
     private boolean isFull;
     private boolean isInFlight;
@@ -110,11 +109,6 @@ public final class BrokerLink implements ConnectionHandler {
 
     public BrokerRegistration broker() {
         return broker;
-    }
-
-    /** Returns the peer's schema version, which is known after the handshake. */
-    public int peerVersion() {
-        return peerVersion;
     }
 
     public void publish(PartitionId id) {
@@ -256,7 +250,6 @@ public final class BrokerLink implements ConnectionHandler {
         }
         if (frame.templateId() == HelloReplyEncoder.TEMPLATE_ID) {
             HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
-            peerVersion = reply.actingVersion();
             handshakeDone(from, ErrorCode.of(reply.code()), reply.incarnation());
         } else if (frame.templateId() == UpdateStatesReplyEncoder.TEMPLATE_ID) {
             UpdateStatesReplyDecoder reply =

@@ -157,11 +157,6 @@ final class DrainStorage {
                         then.accept(result);
                     }
                 },
-                failure -> {
-                    if (!term.isOver()) {
-                        term.attemptFailed(failure);
-                        term.later(again);
-                    }
-                });
+                failure -> term.retry(failure, again));
     }
 }

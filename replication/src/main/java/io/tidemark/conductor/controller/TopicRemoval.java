@@ -207,7 +207,7 @@ final class TopicRemoval {
                         then.accept(reads.stream().map(CompletableFuture::join).toList());
                     }
                 },
-                failure -> failed(failure, again));
+                failure -> term.retry(failure, again));
     }
 
     private void commit(Txn.Builder txn, int guard, Runnable committed, Runnable again) {
@@ -225,13 +225,6 @@ final class TopicRemoval {
                         term.later(again);
                     }
                 },
-                failure -> failed(failure, again));
-    }
-
-    private void failed(Throwable failure, Runnable again) {
-        if (!term.isOver()) {
-            term.attemptFailed(failure);
-            term.later(again);
-        }
+                failure -> term.retry(failure, again));
     }
 }

@@ -49,6 +49,14 @@ final class TopicStorage {
 
         /** Runs an action after a backoff. */
         void later(Runnable action);
+
+        /** Reports a failed attempt and schedules the next, unless the term is over. */
+        default void retry(Throwable failure, Runnable again) {
+            if (!isOver()) {
+                attemptFailed(failure);
+                later(again);
+            }
+        }
     }
 
     /** Receives the result of a change. */
@@ -103,12 +111,7 @@ final class TopicStorage {
                         }
                     }
                 },
-                failure -> {
-                    if (!term.isOver()) {
-                        term.attemptFailed(failure);
-                        term.later(() -> removeSome(entries));
-                    }
-                });
+                failure -> term.retry(failure, () -> removeSome(entries)));
     }
 
     private void removeNewest(Key key) {
@@ -119,12 +122,7 @@ final class TopicStorage {
                         entry.ifPresent(changed -> removeSome(List.of(changed)));
                     }
                 },
-                failure -> {
-                    if (!term.isOver()) {
-                        term.attemptFailed(failure);
-                        term.later(() -> removeNewest(key));
-                    }
-                });
+                failure -> term.retry(failure, () -> removeNewest(key)));
     }
 
     private CompletableFuture<Optional<Entry>> read(Key key) {
@@ -182,10 +180,7 @@ final class TopicStorage {
         }
 
         private void again(Throwable failure) {
-            if (!term.isOver()) {
-                term.attemptFailed(failure);
-                term.later(this::round);
-            }
+            term.retry(failure, this::round);
         }
 
         private void act(Found found) {
@@ -345,12 +340,7 @@ final class TopicStorage {
                             outcome.notStored(reason);
                         }
                     },
-                    failure -> {
-                        if (!term.isOver()) {
-                            term.attemptFailed(failure);
-                            term.later(() -> removeStored(count, reason));
-                        }
-                    });
+                    failure -> term.retry(failure, () -> removeStored(count, reason)));
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.tidemark.conductor.failure;
 
 import io.tidemark.conductor.cluster.Handshakes;
-import io.tidemark.conductor.cluster.ProbeHandler;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.partition.Replica;
 import io.tidemark.transport.Connection;
@@ -23,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Asks other brokers to confirm that a process is dead. Each query has its own connection and is retried until the
@@ -118,7 +116,7 @@ final class FailureConfirmations {
                 Query query = all.next();
                 if (query.isReplied || endNs - nowNs <= 0) {
                     all.remove();
-                    query.end();
+                    query.disconnect();
                     count++;
                 } else if (query.nextNs - nowNs <= 0) {
                     query.ask(nowNs);
@@ -129,51 +127,39 @@ final class FailureConfirmations {
         }
 
         private void end() {
-            open.forEach(Query::end);
+            open.forEach(Query::disconnect);
             open.clear();
         }
     }
 
-    private final class Query extends ProbeHandler {
+    private final class Query extends PeerLink {
         private final Round round;
-        private final BrokerRegistration asked;
         private long nextNs;
         private long askedNs;
         private boolean isReplied;
-        private @Nullable Connection connection;
 
         private Query(Round round, BrokerRegistration asked, long nowNs) {
-            super(handshakes, writer);
+            super(asked, transport, handshakes, writer);
             this.round = round;
-            this.asked = asked;
             this.nextNs = nowNs;
             this.askedNs = nowNs;
         }
 
         private void ask(long nowNs) {
-            end();
+            disconnect();
             askedNs = nowNs;
             nextNs = nowNs + ATTEMPT_TIMEOUT_NS;
-            connection = transport.connect(asked.host(), asked.port(), ATTEMPT_TIMEOUT_NS, this);
-        }
-
-        private void end() {
-            Connection current = connection;
-            connection = null;
-            if (current != null) {
-                current.close();
-            }
+            connect(ATTEMPT_TIMEOUT_NS);
         }
 
         @Override
         public void onFrame(Connection from, Frame frame) {
-            if (from != connection) {
+            if (from != connection()) {
                 return;
             }
             if (frame.templateId() == HelloReplyEncoder.TEMPLATE_ID) {
                 HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
-                boolean isMeant = reply.brokerId() == asked.broker() && reply.incarnation() == asked.incarnation();
-                if (ErrorCode.of(reply.code()) != ErrorCode.NONE || !isMeant) {
+                if (ErrorCode.of(reply.code()) != ErrorCode.NONE || !isPeer(reply.brokerId(), reply.incarnation())) {
                     // Another incarnation cannot have observed this failure.
                     isReplied = true;
                     return;
@@ -190,7 +176,7 @@ final class FailureConfirmations {
                         && reply.brokerId() == round.process.broker()
                         && reply.incarnation() == round.process.incarnation()) {
                     isReplied = true;
-                    round.witnesses.add(new Replica(asked.broker(), asked.incarnation()));
+                    round.witnesses.add(PeerContext.processOf(peer));
                 } else {
                     nextNs = askedNs + ATTEMPT_TIMEOUT_NS;
                 }
@@ -198,11 +184,8 @@ final class FailureConfirmations {
         }
 
         @Override
-        public void onClosed(Connection closed, @Nullable Throwable cause) {
-            if (closed == connection) {
-                connection = null;
-                nextNs = askedNs + RETRY_NS;
-            }
+        void onLost() {
+            nextNs = askedNs + RETRY_NS;
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.tidemark.conductor.failure;
 
 import io.tidemark.conductor.cluster.Handshakes;
-import io.tidemark.conductor.cluster.ProbeHandler;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.partition.Replica;
 import io.tidemark.transport.Connection;
@@ -16,24 +15,20 @@ import io.tidemark.wire.sbe.WitnessReplyDecoder;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sends heartbeats to one process, one at a time. A heartbeat is a witness request about the receiver itself, and its
  * reply lists the processes that the receiver does not hear. Only replies count, so a cut in either direction is
  * detected.
  */
-final class Heartbeat extends ProbeHandler {
+final class Heartbeat extends PeerLink {
     /** A connection without replies is replaced, because the path or the peer's address may have changed. */
     private static final long RECONNECT_NS = TimeUnit.SECONDS.toNanos(2);
 
-    private final BrokerRegistration peer;
-    private final Transport transport;
     private final SilenceTimer timer;
     private final MessageWriter writer;
     private final MessageReader reader;
     private final Set<Replica> unheardByPeer = new HashSet<>();
-    private @Nullable Connection connection;
     private boolean isInFlight;
     private long sinceSentNs = RECONNECT_NS;
 
@@ -44,9 +39,7 @@ final class Heartbeat extends ProbeHandler {
             MessageWriter writer,
             MessageReader reader,
             SilenceTimer timer) {
-        super(handshakes, writer);
-        this.peer = peer;
-        this.transport = transport;
+        super(peer, transport, handshakes, writer);
         this.writer = writer;
         this.reader = reader;
         this.timer = timer;
@@ -73,20 +66,17 @@ final class Heartbeat extends ProbeHandler {
         }
         isInFlight = true;
         sinceSentNs = 0;
+        Connection connection = connection();
         if (connection == null) {
-            connection = transport.connect(peer.host(), peer.port(), timeoutNs, this);
+            connect(timeoutNs);
         } else {
             ask(connection);
         }
     }
 
     void close() {
-        Connection current = connection;
-        connection = null;
         isInFlight = false;
-        if (current != null) {
-            current.close();
-        }
+        disconnect();
     }
 
     private void ask(Connection open) {
@@ -96,7 +86,7 @@ final class Heartbeat extends ProbeHandler {
 
     @Override
     public void onFrame(Connection from, Frame frame) {
-        if (from != connection) {
+        if (from != connection()) {
             return;
         }
         if (frame.templateId() == HelloReplyEncoder.TEMPLATE_ID) {
@@ -121,15 +111,8 @@ final class Heartbeat extends ProbeHandler {
         }
     }
 
-    private boolean isPeer(int broker, long incarnation) {
-        return broker == peer.broker() && incarnation == peer.incarnation();
-    }
-
     @Override
-    public void onClosed(Connection closed, @Nullable Throwable cause) {
-        if (closed == connection) {
-            connection = null;
-            isInFlight = false;
-        }
+    void onLost() {
+        isInFlight = false;
     }
 }

@@ -92,7 +92,7 @@ public final class IsolatedLeaders {
         checkedNs = nowNs;
         movedNs.values().removeIf(atNs -> nowNs - atNs >= MOVE_PAUSE_NS);
         Map<Integer, BrokerRegistration> peers = context.peers();
-        closeProbes(probe -> !PeerContext.isRegistered(PeerContext.processOf(probe.peer()), peers));
+        closeProbes(probe -> !PeerContext.isRegistered(PeerContext.processOf(probe.peer), peers));
         boolean mayBeOutdated = false;
         if (!peers.isEmpty()) {
             for (StoredPartition partition : context.view().states()) {
@@ -180,7 +180,7 @@ public final class IsolatedLeaders {
     }
 
     private void probe(Map<Integer, BrokerRegistration> peers, long nowNs) {
-        closeProbes(probe -> probe.isReached() && !wanted.contains(probe.peer().broker()));
+        closeProbes(probe -> probe.isReached() && !wanted.contains(probe.peer.broker()));
         for (int broker : wanted) {
             BrokerRegistration peer = peers.get(broker);
             if (peer != null) {
@@ -192,7 +192,7 @@ public final class IsolatedLeaders {
         for (Reachability probe : probes.values()) {
             probe.attempt(nowNs);
             if (probe.isUnreachable()) {
-                unreachable.add(PeerContext.processOf(probe.peer()));
+                unreachable.add(PeerContext.processOf(probe.peer));
             }
         }
         if (!unreachable.equals(context.view().unreachable())) {
@@ -204,8 +204,8 @@ public final class IsolatedLeaders {
     private void closeProbes(Predicate<Reachability> isDone) {
         for (Reachability probe : new ArrayList<>(probes.values())) {
             if (isDone.test(probe)) {
-                probes.remove(probe.peer().broker());
-                probe.close();
+                probes.remove(probe.peer.broker());
+                probe.disconnect();
             }
         }
     }

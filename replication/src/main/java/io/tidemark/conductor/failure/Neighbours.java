@@ -2,7 +2,6 @@ package io.tidemark.conductor.failure;
 
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.Handshakes;
-import io.tidemark.conductor.cluster.ProbeHandler;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
@@ -15,7 +14,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps idle connections to the next brokers in the ring of ids. An early failover needs two witnesses, and only a
@@ -75,9 +73,9 @@ final class Neighbours {
         boolean isRegistered = self != null && self.incarnation() == handshakes.incarnation();
         List<BrokerRegistration> next = isRegistered ? next(List.copyOf(registered.values())) : List.of();
         for (Link link : List.copyOf(links.values())) {
-            if (next.stream().noneMatch(link.broker::isSameProcess)) {
-                links.remove(link.broker.broker());
-                link.end();
+            if (next.stream().noneMatch(link.peer::isSameProcess)) {
+                links.remove(link.peer.broker());
+                link.disconnect();
                 count++;
             }
         }
@@ -100,20 +98,17 @@ final class Neighbours {
         return next;
     }
 
-    private final class Link extends ProbeHandler {
-        private final BrokerRegistration broker;
+    private final class Link extends PeerLink {
         private long nextNs;
         private boolean isHandshakeDone;
-        private @Nullable Connection connection;
 
         private Link(BrokerRegistration broker, long nowNs) {
-            super(handshakes, writer);
-            this.broker = broker;
+            super(broker, transport, handshakes, writer);
             this.nextNs = nowNs;
         }
 
         private int tick(long nowNs) {
-            if (connection != null) {
+            if (connection() != null) {
                 // The retry delay starts when the connection ends.
                 nextNs = nowNs + RETRY_NS;
                 return 0;
@@ -122,38 +117,26 @@ final class Neighbours {
                 return 0;
             }
             nextNs = nowNs + RETRY_NS;
-            connection = transport.connect(broker.host(), broker.port(), CONNECT_TIMEOUT_NS, this);
+            connect(CONNECT_TIMEOUT_NS);
             return 1;
-        }
-
-        private void end() {
-            Connection current = connection;
-            connection = null;
-            if (current != null) {
-                current.close();
-            }
         }
 
         @Override
         public void onFrame(Connection from, Frame frame) {
             HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
-            isHandshakeDone = reply.brokerId() == broker.broker() && reply.incarnation() == broker.incarnation();
+            isHandshakeDone = isPeer(reply.brokerId(), reply.incarnation());
             if (!isHandshakeDone) {
                 // Not the registered incarnation. Retry until the registration changes.
                 from.skipAddress();
-                end();
+                disconnect();
             }
         }
 
         @Override
-        public void onClosed(Connection closed, @Nullable Throwable cause) {
-            if (closed != connection) {
-                return;
-            }
-            connection = null;
+        void onLost() {
             if (isHandshakeDone) {
                 isHandshakeDone = false;
-                lost.add(broker);
+                lost.add(peer);
             }
         }
     }

@@ -1,6 +1,5 @@
 package io.tidemark.conductor.failure;
 
-import io.tidemark.conductor.cluster.ProbeHandler;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
@@ -9,30 +8,20 @@ import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /** Tests whether this broker can connect to one process, as a follower would. Works with brokers of any version. */
-final class Reachability extends ProbeHandler {
+final class Reachability extends PeerLink {
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
     private static final int FAILURES_MIN = 2;
 
-    private final BrokerRegistration peer;
-    private final PeerContext context;
     private final MessageReader reader;
-    private @Nullable Connection connection;
     private long startedNs;
     private int failures;
     private boolean isReached;
 
     Reachability(BrokerRegistration peer, PeerContext context, MessageWriter writer, MessageReader reader) {
-        super(context.handshakes(), writer);
-        this.peer = peer;
-        this.context = context;
+        super(peer, context.transport(), context.handshakes(), writer);
         this.reader = reader;
-    }
-
-    BrokerRegistration peer() {
-        return peer;
     }
 
     /** Returns whether the last attempt succeeded. */
@@ -47,44 +36,31 @@ final class Reachability extends ProbeHandler {
 
     /** Starts an attempt, unless the previous one still has time. */
     void attempt(long nowNs) {
-        if (connection != null && nowNs - startedNs >= TIMEOUT_NS) {
+        if (connection() != null && nowNs - startedNs >= TIMEOUT_NS) {
             end(false);
         }
-        if (connection == null) {
+        if (connection() == null) {
             startedNs = nowNs;
-            connection = context.transport().connect(peer.host(), peer.port(), TIMEOUT_NS, this);
-        }
-    }
-
-    void close() {
-        Connection current = connection;
-        connection = null;
-        if (current != null) {
-            current.close();
+            connect(TIMEOUT_NS);
         }
     }
 
     private void end(boolean isSuccess) {
         isReached = isSuccess;
         failures = isSuccess ? 0 : Math.min(failures + 1, FAILURES_MIN);
-        close();
+        disconnect();
     }
 
     @Override
     public void onFrame(Connection from, Frame frame) {
-        if (from == connection) {
+        if (from == connection()) {
             HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
-            end(ErrorCode.of(reply.code()) == ErrorCode.NONE
-                    && reply.brokerId() == peer.broker()
-                    && reply.incarnation() == peer.incarnation());
+            end(ErrorCode.of(reply.code()) == ErrorCode.NONE && isPeer(reply.brokerId(), reply.incarnation()));
         }
     }
 
     @Override
-    public void onClosed(Connection closed, @Nullable Throwable cause) {
-        if (closed == connection) {
-            connection = null;
-            end(false);
-        }
+    void onLost() {
+        end(false);
     }
 }

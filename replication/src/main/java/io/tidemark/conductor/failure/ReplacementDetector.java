@@ -1,6 +1,5 @@
 package io.tidemark.conductor.failure;
 
-import io.tidemark.conductor.cluster.ProbeHandler;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
@@ -17,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Finds out whether the cluster continues without this broker while it has no lease (R10b). Its clients would get no
@@ -49,7 +47,7 @@ public final class ReplacementDetector {
 
     public void tick(boolean servesWithoutLease, long nowNs) {
         if (!servesWithoutLease) {
-            peers.forEach(Peer::disconnect);
+            peers.forEach(Peer::close);
             peers.clear();
             checkedNs = nowNs;
         } else if (nowNs - checkedNs >= INTERVAL_NS) {
@@ -77,27 +75,25 @@ public final class ReplacementDetector {
     }
 
     /** Another broker, with at most one request in flight. */
-    private final class Peer extends ProbeHandler {
-        private final BrokerRegistration broker;
-        private @Nullable Connection connection;
+    private final class Peer extends PeerLink {
         private boolean mayAsk;
         private long connectedNs;
         /** Counts from the last renewal of the session, so that an isolated broker stops when that expires. */
         private long silentNs = silenceMaxNs * 2 / 3;
 
         Peer(BrokerRegistration broker) {
-            super(context.handshakes(), writer);
-            this.broker = broker;
+            super(broker, context.transport(), context.handshakes(), writer);
             this.connectedNs = RECONNECT_NS;
         }
 
         void tick(long elapsedNs) {
             silentNs += elapsedNs;
             connectedNs += elapsedNs;
+            Connection connection = connection();
             if (connectedNs >= (connection == null ? RECONNECT_NS / 4 : RECONNECT_NS)) {
-                disconnect();
+                close();
                 connectedNs = 0;
-                connection = context.transport().connect(broker.host(), broker.port(), RECONNECT_NS, this);
+                connect(RECONNECT_NS);
             } else if (connection != null && mayAsk) {
                 mayAsk = false;
                 // Without a name, the reply would describe all topics.
@@ -106,28 +102,24 @@ public final class ReplacementDetector {
             }
         }
 
-        void disconnect() {
-            Connection current = connection;
-            connection = null;
+        void close() {
             mayAsk = false;
-            if (current != null) {
-                current.close();
-            }
+            disconnect();
         }
 
         @Override
         public void onFrame(Connection from, Frame frame) {
-            if (from != connection) {
+            if (from != connection()) {
                 return;
             }
             if (frame.templateId() == HelloReplyDecoder.TEMPLATE_ID) {
                 HelloReplyDecoder reply = reader.helloReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
                 if (ErrorCode.of(reply.code()) != ErrorCode.NONE) {
-                    disconnect();
+                    close();
                     return;
                 }
             } else if (hasMovedOn(reader.metadataReply(frame.buffer(), frame.headerIndex(), frame.headerLength()))) {
-                onReplaced.accept("it has no coordination session, but broker " + broker.broker() + " has one");
+                onReplaced.accept("it has no coordination session, but broker " + peer.broker() + " has one");
             }
             mayAsk = true;
             silentNs = 0;
@@ -141,18 +133,11 @@ public final class ReplacementDetector {
                 listed.skipHost();
                 listed.skipRack();
             }
-            Long ofPeer = incarnations.get(broker.broker());
+            Long ofPeer = incarnations.get(peer.broker());
             long own = incarnations.getOrDefault(context.handshakes().brokerId(), -1L);
             return ofPeer != null
-                    && (ofPeer > broker.incarnation()
+                    && (ofPeer > peer.incarnation()
                             || own != context.handshakes().incarnation());
-        }
-
-        @Override
-        public void onClosed(Connection closed, @Nullable Throwable cause) {
-            if (closed == connection) {
-                connection = null;
-            }
         }
     }
 }
