@@ -21,7 +21,6 @@ import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -256,22 +255,19 @@ public final class AdminCommands {
     }
 
     private static AdminReply rejection(AdminResult result) {
-        Map.Entry<ErrorCode, String> rejection;
         if (result instanceof AdminResult.Exists exists) {
-            rejection = Map.entry(ErrorCode.TOPIC_EXISTS, exists.message());
+            return AdminReply.of(ErrorCode.TOPIC_EXISTS, exists.message());
         } else if (result instanceof AdminResult.NoChange none) {
-            rejection = Map.entry(ErrorCode.NO_CHANGE, none.message());
+            return AdminReply.of(ErrorCode.NO_CHANGE, none.message());
         } else if (result instanceof AdminResult.Unknown unknown) {
-            rejection = Map.entry(ErrorCode.UNKNOWN_TOPIC, unknown.message());
+            return AdminReply.of(ErrorCode.UNKNOWN_TOPIC, unknown.message());
         } else if (result instanceof AdminResult.Busy busy) {
-            rejection = Map.entry(ErrorCode.BACK_PRESSURE, busy.message());
+            return AdminReply.of(ErrorCode.BACK_PRESSURE, busy.message());
         } else if (result instanceof AdminResult.Rejected rejected) {
-            rejection = Map.entry(
+            return AdminReply.of(
                     rejected.lacksBrokers() ? ErrorCode.TOO_FEW_BROKERS : ErrorCode.INVALID_REQUEST,
                     rejected.message());
-        } else {
-            throw new IllegalArgumentException("not a rejection: result=" + result);
         }
-        return AdminReply.of(rejection.getKey(), rejection.getValue());
+        throw new IllegalArgumentException("not a rejection: result=" + result);
     }
 }

@@ -56,7 +56,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
     public ConductorAgent(ConductorContext context) {
         this.context = context;
-        this.state = ConductorState.create(context);
+        this.state = ConductorState.create(context, reason -> fail(reason, null));
         this.queue = state.queue();
         this.log = state.log();
         this.failure = context.observer().firstFailure();
@@ -140,7 +140,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             throw new IllegalStateException("the conductor was started before its lanes: name=" + context.name());
         }
         BrokerProfile profile = context.identity().profile(port, lanes.size(), kafka);
-        plane = new ControlPlane(state, lanes, profile, reason -> fail(reason, null));
+        plane = new ControlPlane(state, lanes, profile);
         watchdog.watch(plane.session());
     }
 
@@ -264,7 +264,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
     @Override
     public void laneReset(OutOfMemoryError cause) {
-        ifServing(current -> current.loseRegistration("a lane ran out of memory: cause=" + cause));
+        ifServing(current -> current.registrationGone("a lane ran out of memory: cause=" + cause));
     }
 
     @Override

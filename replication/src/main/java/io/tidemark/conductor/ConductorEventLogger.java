@@ -37,7 +37,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
             "the log is corrupt, and is fetched again once another replica leads; if there"
                     + " is none, stop the broker and restore the log or run 'tidemark log salvage' on its directory";
 
-    private static final Logger LOG = LoggerFactory.getLogger(ConductorAgent.class);
+    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.conductor.ConductorAgent");
 
     private final int brokerId;
     private final PartitionLogBatcher batcher;
@@ -238,7 +238,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
             return;
         }
         LOG.error(
-                "Broker {} took its replica of {} offline: the log failed and will be reopened; check the" + " disk",
+                "Broker {} took its replica of {} offline: the log failed and will be reopened; check the disk",
                 brokerId,
                 partition,
                 cause);

@@ -5,6 +5,7 @@ import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.cluster.StateReader;
+import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.conductor.controller.ControllerContext;
 import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.failure.ControllerEviction;
@@ -24,22 +25,24 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Successors;
 import io.tidemark.pipeline.LaneAgent;
+import io.tidemark.pipeline.event.IsrOutcome;
 import io.tidemark.transport.Transport;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates, runs and closes every part of the conductor that uses the coordination store: the session, the metadata
  * reader, the ISR writer, the controller and the failure detector. The constructor shows how they are connected.
  *
  * <p>A part is created after those that it calls. The few calls in the other direction pass through {@link
- * #loseRegistration}, {@link #connectionLost} and {@link #attemptFailed}.
+ * #registrationGone}, {@link #connectionLost}, {@link #repairNeeded} and {@link #attemptFailed}.
  */
-final class ControlPlane implements ControlledShutdown.Host, RollbackDetector.Events, AutoCloseable {
+final class ControlPlane
+        implements ControlledShutdown.Host, RollbackDetector.Events, IsrProposals.Events, AutoCloseable {
     private static final int COMMANDS_PER_CYCLE = 256;
     private static final long SAMPLE_INTERVAL_NS = 1_000_000_000L;
     private static final long PARK_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -75,8 +78,8 @@ final class ControlPlane implements ControlledShutdown.Host, RollbackDetector.Ev
     private long nowNs;
     private long sampleAtNs = Long.MIN_VALUE;
 
-    /** Opens the transport and the watches. {@code onRejected} runs if the broker is barred from the cluster. */
-    ControlPlane(ConductorState state, List<LaneAgent> agents, BrokerProfile profile, Consumer<String> onRejected) {
+    /** Opens the transport and the watches. */
+    ControlPlane(ConductorState state, List<LaneAgent> agents, BrokerProfile profile) {
         ConductorContext context = state.context();
         ConductorContext.Identity self = context.identity();
         MaintenanceAgent disk = context.maintenance();
@@ -101,46 +104,38 @@ final class ControlPlane implements ControlledShutdown.Host, RollbackDetector.Ev
         failedReplicas = new FailedReplicas(view, roles, partitions, disk);
         failedReplicas.onWritten(metadata::partitionSeen);
         rollbacks = new RollbackDetector(brokerId, coordination, calls, disk, metadata::trustedStates, this);
-        repair = new StoreRepair(state, roles, onRejected);
+        repair = new StoreRepair(state, roles);
         roles.onNameTaken(metadata::readAgain);
         roles.onChange(rollbacks::changed);
-        proposals =
-                new IsrProposals(coordination, calls, view, context.random(), new IsrListener(this, lanes, metadata));
+        proposals = new IsrProposals(coordination, calls, view, context.random(), this);
         handovers = new HandoverRequests(view, roles, lanes, partitions, metadata::partitionSeen, nowNs);
 
         controller = new ControllerDriver(
                 brokerId,
                 newControllerContext(handshakes),
                 new ControllerListener(this, metadata, roles, disk, context.throttle(), log));
-        FailureListener failures = new FailureListener(this, lanes, log);
-        ControllerEviction eviction = new ControllerEviction(coordination, calls, failures);
-        detector = new FailureDetector(transport, handshakes, view, controller, eviction, failures);
-        PeerContext peers = new PeerContext(transport, handshakes, view, eviction);
-        SilenceListener silences = new SilenceListener(this, lanes, metadata, controller, log);
-        silence = new SilenceDetector(peers, self.silenceMaxNs(), silences, nowNs);
         log.silenceLimit(self.silenceMaxNs());
-        isolatedLeaders = new IsolatedLeaders(peers, coordination, calls, silences, nowNs);
 
-        incarnations = new Incarnations(state, lanes, handshakes, roles, metadata, proposals, controller);
-        session = new BrokerSession(
-                coordination,
-                calls,
-                disk,
-                profile,
-                context.random(),
-                new SessionListener(this, incarnations, rollbacks, transport, handshakes, onRejected));
-        replacement = new ReplacementDetector(peers, self.sessionTtl(), session::endLapse);
-        moves = new MoveParticipant(
-                context.stores(), coordination, session, queue, new MoveListener(this, incarnations, rollbacks));
+        incarnations = new Incarnations(
+                state, lanes, handshakes, roles, metadata, proposals, controller, rollbacks, repair, transport, this);
+        session = new BrokerSession(coordination, calls, disk, profile, context.random(), incarnations);
+        moves = new MoveParticipant(context.stores(), coordination, session, queue, incarnations);
         shutdown = new ControlledShutdown(brokerId, self.leaveTimeout().toNanos(), view, session, calls, this);
+
+        PeerListener peerListener = new PeerListener(state, lanes, metadata, controller, session, moves, this);
+        ControllerEviction eviction = new ControllerEviction(coordination, calls, peerListener);
+        detector = new FailureDetector(transport, handshakes, view, controller, eviction, peerListener);
+        PeerContext peers = new PeerContext(transport, handshakes, view, eviction);
+        silence = new SilenceDetector(peers, self.silenceMaxNs(), peerListener, nowNs);
+        isolatedLeaders = new IsolatedLeaders(peers, coordination, calls, peerListener, nowNs);
+        replacement = new ReplacementDetector(peers, self.sessionTtl(), session::endLapse);
 
         throttle = new ClusterThrottle(context, queue, log);
         requests = new ControlRequests(
                 brokerId,
                 self.topicDefaults(),
                 new RequestTargets(this, state, lanes, roles, metadata, controller, detector, throttle));
-        brokersWatch = BrokersWatch.open(
-                coordination, brokerId, queue, new BrokersListener(this, view, lanes, controller, disk, log));
+        brokersWatch = BrokersWatch.open(coordination, brokerId, queue, peerListener);
     }
 
     private ControllerContext newControllerContext(Handshakes handshakes) {
@@ -235,16 +230,22 @@ final class ControlPlane implements ControlledShutdown.Host, RollbackDetector.Ev
         return nowNs;
     }
 
-    int brokerId() {
-        return state.context().identity().brokerId();
-    }
-
     BrokerSession session() {
         return session;
     }
 
     void proposeIsr(PartitionId id, PartitionState proposed) {
         proposals.propose(id, proposed, nowNs);
+    }
+
+    @Override
+    public void decided(PartitionId id, PartitionState proposed, IsrOutcome outcome, @Nullable PartitionState stored) {
+        lanes.send(id, lane -> lane.isrResult(id, proposed, outcome, stored));
+    }
+
+    @Override
+    public void partitionSeen(StoredPartition partition) {
+        metadata.partitionSeen(partition);
     }
 
     void handle(int lane, long connectionId, int templateId, byte[] request) {
@@ -260,13 +261,9 @@ final class ControlPlane implements ControlledShutdown.Host, RollbackDetector.Ev
         isolatedLeaders.connectionLost(broker);
     }
 
-    /** Aborts a live move of the metadata, if there is one, because it would delay the failover. */
-    void peerFailed(int broker) {
-        moves.abort("has found that broker " + broker + " has failed");
-    }
-
     /** Ends the incarnation. The broker then registers again. */
-    void loseRegistration(String reason) {
+    @Override
+    public void registrationGone(String reason) {
         session.lose(reason);
     }
 

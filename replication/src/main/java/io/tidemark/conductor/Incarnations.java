@@ -2,10 +2,18 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.controller.ControllerDriver;
+import io.tidemark.conductor.session.BrokerSession;
+import io.tidemark.conductor.session.MoveParticipant;
 import io.tidemark.conductor.session.Registration;
+import io.tidemark.conductor.session.RegistrationProbe;
+import io.tidemark.conductor.session.RollbackDetector;
+import io.tidemark.image.BrokerRegistration;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.ring.LaneProxy;
+import io.tidemark.transport.Transport;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Starts and stops, in a safe order, everything that is valid for only one incarnation of the broker. */
@@ -16,9 +24,15 @@ record Incarnations(
         RoleDriver roles,
         MetadataApplier metadata,
         IsrProposals proposals,
-        ControllerDriver controller) {
+        ControllerDriver controller,
+        RollbackDetector rollbacks,
+        StoreRepair repair,
+        Transport transport,
+        ControlPlane plane)
+        implements BrokerSession.Events, MoveParticipant.Events {
     /** Applies the results of a rebuild, if there was one, before the broker registers. */
-    CompletionStage<?> prepare(Set<String> divergedLogs) {
+    @Override
+    public CompletionStage<?> prepare(Set<String> divergedLogs) {
         CompletionStage<?> reloaded = metadata.reloadIfSuspended();
         return divergedLogs.isEmpty()
                 ? reloaded
@@ -27,7 +41,9 @@ record Incarnations(
                         .runAfterBoth(reloaded, () -> {});
     }
 
-    void begin(Registration registration, long nowNs) {
+    @Override
+    public void registered(Registration registration) {
+        rollbacks.changed();
         Replica self = registration.self();
         state.log().registered(registration);
         handshakes.registered(self.incarnation(), registration.clusterId());
@@ -41,19 +57,28 @@ record Incarnations(
         lanes.sendBrokers(state.view());
         state.context().observer().registered(self.incarnation());
         metadata.read();
-        controller.registered(registration, nowNs);
+        controller.registered(registration, plane.nowNs());
     }
 
     /** The metadata has moved. The lanes keep their roles, and everything that holds a version reads it again. */
-    void continueInNewStore(Registration renewed, long nowNs) {
+    @Override
+    public void switched(Registration renewed) {
+        // The source's checkpoint is then too low, so a restored source is rejected (R17).
+        rollbacks.changed();
         state.lease().begin(renewed.session(), renewed.self().incarnation());
         proposals.renew(renewed);
         metadata.read();
-        controller.storeChanged(renewed, nowNs);
+        controller.storeChanged(renewed, plane.nowNs());
+    }
+
+    @Override
+    public void unfrozen() {
+        controller.superseded("a move of the metadata was aborted");
     }
 
     /** The session has expired: metadata writes stop, but the lanes keep their roles. */
-    void lapse(String reason) {
+    @Override
+    public void lapsed(String reason) {
         state.log().lapsed(reason);
         reportFenced(reason);
         controller.lost(reason);
@@ -61,7 +86,8 @@ record Incarnations(
     }
 
     /** The registration is lost, and another incarnation will follow. */
-    void lose(String reason) {
+    @Override
+    public void lost(String reason) {
         state.log().fenced(reason);
         reportFenced(reason);
         end(reason);
@@ -79,5 +105,40 @@ record Incarnations(
 
     private void reportFenced(String reason) {
         state.context().observer().fenced(state.lease().incarnation(), reason);
+    }
+
+    @Override
+    public void rejected(String reason) {
+        state.onRejected().accept(reason);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> probe(BrokerRegistration other) {
+        return RegistrationProbe.start(transport, handshakes, other);
+    }
+
+    @Override
+    public void repairNeeded(String clusterId, Optional<String> evidence) {
+        plane.repairNeeded(clusterId, evidence);
+    }
+
+    @Override
+    public void storeEmpty(String problem, String clusterId, boolean isStarting) {
+        String reason = problem + "; if the store was lost, " + repair.advice("--cluster-id " + clusterId);
+        if (isStarting) {
+            rejected(reason);
+        } else {
+            repair.report(reason);
+        }
+    }
+
+    @Override
+    public CompletionStage<Optional<String>> findLostState() {
+        return rollbacks.findLostState();
+    }
+
+    @Override
+    public void attemptFailed(Throwable cause) {
+        plane.attemptFailed(cause);
     }
 }

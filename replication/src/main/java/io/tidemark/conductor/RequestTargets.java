@@ -104,7 +104,7 @@ record RequestTargets(
         ClusterView view = state.view();
         StoredPartition known = view.partition(id);
         Map<Integer, BrokerRegistration> brokers = view.registrations();
-        BrokerRegistration own = brokers.get(plane.brokerId());
+        BrokerRegistration own = brokers.get(roles.brokerId());
         boolean isHidden = known != null
                 && own != null
                 && own.isMistakenForCopy(known.state(), brokers.get(view.controllerBroker()));
@@ -118,6 +118,6 @@ record RequestTargets(
 
     @Override
     public void registrationGone(String reason) {
-        plane.loseRegistration(reason);
+        plane.registrationGone(reason);
     }
 }

@@ -57,11 +57,11 @@ final class StoreRepair {
     private String logged = "";
     private long nowNs;
 
-    StoreRepair(ConductorState state, RoleDriver roles, Consumer<String> onRejected) {
+    StoreRepair(ConductorState state, RoleDriver roles) {
         this.state = state;
         this.context = state.context();
         this.roles = roles;
-        this.onRejected = onRejected;
+        this.onRejected = state.onRejected();
         this.brokerId = roles.brokerId();
     }
 

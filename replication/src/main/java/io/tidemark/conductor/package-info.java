@@ -3,6 +3,22 @@
  * io.tidemark.conductor.ConductorAgent}, which runs the parts that {@code ControlPlane} creates and connects. Each
  * subpackage depends only on those before it: {@code cluster}, {@code session}, {@code controller}, {@code failure}.
  *
+ * <ul>
+ * <li>Events: {@code Incarnations} handles this broker's registration, {@code PeerListener} the other brokers, and
+ *     {@code ControllerListener} the decisions of the local controller.
+ * <li>Replicas: {@code MetadataApplier} passes partition states to {@code RoleDriver}, which gives the lanes their
+ *     roles. {@code MaintenanceAgent} opens and deletes the logs on its own thread. {@code IsrProposals} writes ISRs.
+ * <li>Requests: {@code ControlRequests} decodes those that the lanes forward, and {@code RequestTargets} routes them.
+ * <li>Stalls: {@code LaneWatchdog} and {@code ConductorWatchdog} fence a broker whose threads make no progress.
+ * </ul>
+ *
+ * <p><b>A new admin request</b> needs a code in {@code wire.AdminOperation}, a rule in {@code RequestAuthorization},
+ * and a case in {@code AdminCommands}. That case returns a {@code controller.ControllerRequest}, which {@code
+ * ControllerCore.admin} decides. The client builds the request in {@code client.internal.admin.AdminRequests}.
+ *
+ * <p><b>A new topic setting</b> is declared in {@code image.TopicKey} and read through {@code image.TopicConfig}, whose
+ * {@code sinceVersion} says which brokers enforce it. If it changes the log, {@code TopicLogConfig} applies it.
+ *
  * <p>Unless documented otherwise, classes here and in the subpackages are confined to the conductor's thread, times are
  * monotonic nanoseconds, and {@code tick} methods return a work count.
  *

@@ -1,6 +1,7 @@
 /**
  * The broker's session, registration, lease and controlled shutdown. Start at {@link
- * io.tidemark.conductor.session.BrokerSession}. Confined to the conductor's thread.
+ * io.tidemark.conductor.session.BrokerSession}. {@code MoveParticipant} is the broker's part in a live move of the
+ * metadata, and {@code RollbackDetector} finds a store that was restored. Confined to the conductor's thread.
  *
  * <p>Internal: not part of the API.
  */

@@ -1,0 +1,116 @@
+package io.tidemark.conductor;
+
+import io.tidemark.conductor.cluster.BrokersWatch;
+import io.tidemark.conductor.cluster.ClusterView;
+import io.tidemark.conductor.cluster.KnownBroker;
+import io.tidemark.conductor.cluster.StoredPartition;
+import io.tidemark.conductor.controller.ControllerDriver;
+import io.tidemark.conductor.failure.FailureDetector;
+import io.tidemark.conductor.failure.IsolatedLeaders;
+import io.tidemark.conductor.failure.SilenceDetector;
+import io.tidemark.conductor.session.BrokerSession;
+import io.tidemark.conductor.session.MoveParticipant;
+import io.tidemark.coordination.Entry;
+import io.tidemark.metadata.MetadataFormatException;
+import io.tidemark.partition.Replica;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Tells the lanes, the controller and the log that other brokers have registered, left, died or stopped replying. */
+record PeerListener(
+        ConductorState state,
+        Lanes lanes,
+        MetadataApplier metadata,
+        ControllerDriver controller,
+        BrokerSession session,
+        MoveParticipant moves,
+        ControlPlane plane)
+        implements BrokersWatch.Events, FailureDetector.Events, SilenceDetector.Events, IsolatedLeaders.Events {
+    @Override
+    public void brokers(Map<Integer, KnownBroker> registered) {
+        ClusterView view = state.view();
+        view.registrations().keySet().stream()
+                .filter(broker -> !registered.containsKey(broker) && needsFailover(broker))
+                .forEach(this::abortMove);
+        view.brokers(registered);
+        state.context().maintenance().brokersSeen(registered.keySet());
+        state.log().changes().brokersChanged();
+        lanes.sendBrokers(view);
+        controller.brokersChanged(plane.nowNs());
+    }
+
+    /** False if the broker was replaced before its registration ended, or is this one. */
+    private boolean needsFailover(int broker) {
+        return broker != state.context().identity().brokerId()
+                && state.view().states().stream()
+                        .flatMap(partition -> partition.state().isr().stream())
+                        .anyMatch(member -> member.broker() == broker);
+    }
+
+    @Override
+    public void ownKey(Optional<Entry> entry, long revision) {
+        if (plane.isServing()) {
+            session.ownKeySeen(entry, revision);
+        }
+    }
+
+    @Override
+    public void malformedValue(MetadataFormatException broken) {
+        state.log().malformedValue(broken);
+    }
+
+    @Override
+    public void peerDead(int broker, long incarnation) {
+        state.log().changes().probeFailed(broker, incarnation, plane.nowNs());
+        abortMove(broker);
+        lanes.broadcast(lane -> lane.peerDead(broker, incarnation));
+    }
+
+    @Override
+    public void evicted(Replica dead, Set<Replica> witnesses) {
+        state.log().evicted(dead, witnesses);
+    }
+
+    @Override
+    public void suspected(Replica process, List<Replica> witnesses) {
+        state.log().suspected(process, witnesses);
+    }
+
+    @Override
+    public void cleared(Replica process) {
+        state.log().cleared(process);
+    }
+
+    @Override
+    public void removeFollower(Replica process) {
+        lanes.broadcast(lane -> lane.peerDead(process.broker(), process.incarnation()));
+    }
+
+    @Override
+    public void replaced(Replica leader, StoredPartition written) {
+        state.log().isolatedLeaderReplaced(leader, written);
+        metadata.partitionSeen(written);
+    }
+
+    @Override
+    public void peersChanged() {
+        controller.brokersChanged(plane.nowNs());
+    }
+
+    @Override
+    public void readStates() {
+        metadata.readAgain();
+    }
+
+    @Override
+    public void attemptFailed(Throwable cause) {
+        plane.attemptFailed(cause);
+    }
+
+    /** Aborts a live move of the metadata, if there is one, because it would delay the failover. */
+    private void abortMove(int broker) {
+        moves.abort("has found that broker " + broker + " has failed");
+    }
+}
