@@ -475,19 +475,18 @@ public final class ClientAgent implements Agent, IdleStrategy {
     }
 
     private Context context() {
-        final Context current = context;
-        if (current == null) {
-            throw new IllegalStateException("the client's agent was not started");
-        }
-        return current;
+        return requireStarted(context);
     }
 
     private Transport transport() {
-        final Transport current = transport;
-        if (current == null) {
+        return requireStarted(transport);
+    }
+
+    private static <T> T requireStarted(@Nullable T part) {
+        if (part == null) {
             throw new IllegalStateException("the client's agent was not started");
         }
-        return current;
+        return part;
     }
 
     /** Returns the current metadata. Thread-safe once started. */

@@ -57,7 +57,6 @@ final class Fetcher {
     private static final long LEASE_IDLE_NS = 1_000_000_000L;
     private static final long PARK_NS = 20_000_000L;
     private static final long MEMORY_PARK_NS = 5_000_000L;
-    private static final long FOREVER_NS = Deadlines.FOREVER_NS;
 
     /** A longer poll counts as overdue, so that it cannot hide a silent leader. */
     private static final long EXPECTED_WAIT_MAX_NS = 2_000_000_000L;
@@ -81,7 +80,7 @@ final class Fetcher {
     private long nowNs;
     private long detachAtNs;
     private long reportRejectionAtNs;
-    private long idleNs = FOREVER_NS;
+    private long idleNs = Deadlines.FOREVER_NS;
 
     /** The index of the partition that is next to get memory. */
     private int turn;
@@ -131,7 +130,7 @@ final class Fetcher {
     /** Sends the requests that are due and returns their number. */
     int tick(long now) {
         nowNs = now;
-        idleNs = FOREVER_NS;
+        idleNs = Deadlines.FOREVER_NS;
         if (Deadlines.passed(now, detachAtNs)) {
             detachAtNs = Deadlines.after(now, LEASE_IDLE_NS);
             chunks.detachIdle();
