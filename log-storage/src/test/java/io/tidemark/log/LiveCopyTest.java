@@ -244,7 +244,7 @@ class LiveCopyTest {
         beginUnmergeable();
         final List<Path> files = new ArrayList<>(sortedListing());
         if (firstNewSegment == 0) {
-            // The manifest is then older than every segment.
+            // The bounds file is then older than every segment.
             files.add(0, files.remove(files.indexOf(root.resolve("data/log-0/tidemark.bounds"))));
         }
         final Path copy = copyInOrder(files, indexOf(files, firstNewSegment), log::compact);
@@ -323,7 +323,7 @@ class LiveCopyTest {
 
     /** These files cannot show whether the log had grown beyond the copy's end before it was compacted. */
     @Test
-    void shouldRejectASegmentThatIsNewerThanTheManifestAndTheCheckpoint() throws IOException {
+    void shouldRejectASegmentThatIsNewerThanTheBoundsFileAndTheCheckpoint() throws IOException {
         beginUnmergeable();
         final List<Path> files = new ArrayList<>(sortedListing());
         Collections.reverse(files);

@@ -343,7 +343,7 @@ class LogOriginTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"this release", "0.4", "another store"})
-    void shouldIgnoreAManifestThatRelease03HasLeftBehind(String writer) throws Exception {
+    void shouldIgnoreABoundsFileThatRelease03HasLeftBehind(String writer) throws Exception {
         final Path data = root.resolve("data");
         try (LogStore store = store("data")) {
             fill(store, "log", 100, 10, 95);
@@ -353,16 +353,16 @@ class LogOriginTest {
         } else if (writer.equals("another store")) {
             run("rm data/meta.properties");
         }
-        final Path manifest = data.resolve("log-0/tidemark.bounds");
-        final byte[] before = Files.readAllBytes(manifest);
-        final FileTime written = Files.getLastModifiedTime(manifest);
+        final Path bounds = data.resolve("log-0/tidemark.bounds");
+        final byte[] before = Files.readAllBytes(bounds);
+        final FileTime written = Files.getLastModifiedTime(bounds);
         run("true");
         try (LogStore store = store("data")) {
             store.openShared("log", SMALL).truncateTo(90);
             store.closeLog(new TopicPartition("log", 0));
             fill(store, "log", 1, 12, 20);
         }
-        Files.setLastModifiedTime(Files.write(manifest, before), written);
+        Files.setLastModifiedTime(Files.write(bounds, before), written);
         keepLines(data.resolve("tidemark.properties"), "(?!manifests|crc32c).*");
         try (LogStore store = store("data")) {
             fill(store, "other", 1, 0, 0);

@@ -327,9 +327,9 @@ class StaleFilesTest {
         assertHolds(expected, backup, "markers");
     }
 
-    /** Releases 0.3 and 0.4 leave only the marker of the clean close, and 0.3 has no manifest. */
+    /** Releases 0.3 and 0.4 leave only the marker of the clean close, and 0.3 has no bounds file. */
     @Test
-    void shouldDecideWithoutAManifestOrSummaries() throws Exception {
+    void shouldDecideWithoutABoundsFileOrSummaries() throws Exception {
         final Path backup = root.resolve("backup");
         final Content expected = backUpAroundCompaction(root.resolve("data"), backup);
         for (final Path file : list(backup.resolve("log-0"))) {
@@ -337,7 +337,7 @@ class StaleFilesTest {
                 Files.delete(file);
             }
         }
-        assertHolds(expected, backup, "no manifest");
+        assertHolds(expected, backup, "no bounds");
     }
 
     @Test

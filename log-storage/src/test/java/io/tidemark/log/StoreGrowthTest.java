@@ -147,7 +147,7 @@ class StoreGrowthTest {
     }
 
     @Test
-    void shouldKeepADeletionThatOnlyTheManifestHas() throws IOException {
+    void shouldKeepADeletionThatOnlyTheBoundsFileHas() throws IOException {
         final LogStore killed = open();
         fill(killed, LOGS).forEach(log -> log.deleteRecordsBefore(1));
         // Another open must not make the checkpoint count again.
@@ -195,7 +195,7 @@ class StoreGrowthTest {
     }
 
     @Test
-    void shouldDeleteNothingUnlessTheManifestOrTheCheckpointIsWritten() throws IOException {
+    void shouldDeleteNothingUnlessTheBoundsFileOrTheCheckpointIsWritten() throws IOException {
         final LogStore killed = open();
         final List<Log> logs = fill(killed, LOGS);
         logs.subList(0, LOGS - 1).forEach(log -> log.deleteRecordsBefore(1));

@@ -113,7 +113,7 @@ final class SnapshotUpload {
     }
 
     void complete(SnapshotTask task, UUID topicId) throws IOException {
-        store(task::writeManifest);
+        store(task::writeTrailer);
         final SnapshotScan scan = readBack(task);
         final byte[] done = task.doneRecord(scan);
         if (done == null) {

@@ -98,7 +98,7 @@ class StrayTransactionsTest extends OneBroker {
             host.submit(1L).join();
             host.snapshot().join();
             consumer.assign(List.of(new TopicPartition(SNAPSHOTS, 0)));
-            Cluster.await("a chunk and a manifest", () -> {
+            Cluster.await("a chunk and a trailer", () -> {
                 copied.addAll(consumer.poll(Duration.ofMillis(50)));
                 return copied.size() == 2;
             });

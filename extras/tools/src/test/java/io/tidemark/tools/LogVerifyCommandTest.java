@@ -577,7 +577,7 @@ class LogVerifyCommandTest {
     }
 
     @Test
-    void shouldAcceptALogStartThatOnlyTheManifestHas() {
+    void shouldAcceptALogStartThatOnlyTheBoundsFileHas() {
         Path many = root.resolve("many");
         LogStore killed = LogStore.open(many, LogStoreConfig.defaults());
         Log log = killed.openLog(ORDERS, new UUID(1, 1), SMALL);

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * machine has, which any release replaces when it opens the directory for writing.
  *
  * <p>The shared files are written once for all logs of a run. Until then, they describe the previous backup, and each
- * log's manifest describes the new one. Only an offset that falls is written at once, because it would hide records.
+ * log's bounds file describes the new one. Only an offset that falls is written at once, because it would hide records.
  */
 final class BackupDirectory implements Closeable {
     private static final String MARK = "backup=1\n";

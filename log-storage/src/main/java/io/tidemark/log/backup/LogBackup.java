@@ -171,7 +171,7 @@ final class LogBackup {
         requireSuccessor(log, end, update.areContinuedBy(log, parts));
         final Staging segments = new Staging(fileSystem);
         final Staging metadata = new Staging(fileSystem);
-        final Staging manifest = new Staging(fileSystem);
+        final Staging bounds = new Staging(fileSystem);
         parts.forEach((base, part) -> stageSegment(segments, base, part, held.get(base)));
         stageSnapshots(metadata, log, end.offset());
         for (final Map.Entry<LogFile, String> text : log.texts().entrySet()) {
@@ -181,13 +181,13 @@ final class LogBackup {
         stageRemote(metadata, log);
         stagePositions(metadata, log, end.offset());
         final BackupReport report = report(log, parts, end.offset());
-        stageManifest(manifest, report, end.lastBase());
+        stageBounds(bounds, report, end.lastBase());
 
         final List<Path> stale = staleFiles();
         if (!isContinuation(parts, held, stale) || target.isAbove(name, log.startOffset(), end.offset())) {
             markUnfinished();
         }
-        // First the markers, the manifest and the indexes, which describe the previous segments.
+        // First the markers, the bounds file and the indexes, which describe the previous segments.
         delete(stale.stream().filter(file -> kindOf(file) != LogFile.SEGMENT).toList());
         segments.commit();
         metadata.commit();
@@ -195,7 +195,7 @@ final class LogBackup {
             // Oldest first and one at a time, so that a power failure leaves no gap.
             delete(kindOf(file) == LogFile.SEGMENT ? List.of(file) : List.of());
         }
-        manifest.commit();
+        bounds.commit();
         target.ended(name, topicId, log.startOffset(), end);
         deleteTemporaries();
         delete(List.of(LogFile.RESTORING.in(directory)));
@@ -291,7 +291,7 @@ final class LogBackup {
     }
 
     /** Replaces the file instead of overwriting it, because a copy of the backup may be a hard link to it. */
-    private void stageManifest(Staging staging, BackupReport report, long lastBase) throws IOException {
+    private void stageBounds(Staging staging, BackupReport report, long lastBase) throws IOException {
         final Path file = LogFile.BOUNDS.in(directory);
         final Path temporary = SmallFile.temporaryOf(file);
         final FileSystem redirected = new ForwardingFileSystem(fileSystem) {

@@ -5,10 +5,10 @@ package io.tidemark.log.checkpoint;
  *
  * @param filesPlacedMs when its files were last created or replaced from outside, by their ctime; 0 if unknown
  * @param copiedAt the first incarnation after it was last found to be a copy that may lack records; 0 if it never was
- * @param manifestsSince every run from this one on has kept the manifests of its logs up to date; -1 in a broker's
+ * @param boundsSince every run from this one on has kept the bounds files of its logs up to date; -1 in a broker's
  *     directory, and after a run of a release up to 0.4
  */
-public record CopyEvidence(long filesPlacedMs, long copiedAt, long manifestsSince) {
+public record CopyEvidence(long filesPlacedMs, long copiedAt, long boundsSince) {
     public static final CopyEvidence NONE = new CopyEvidence(0, 0, -1);
 
     /** Whether a ctime is known to be later than the placing of the files. */

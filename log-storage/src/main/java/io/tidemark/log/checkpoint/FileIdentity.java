@@ -12,11 +12,11 @@ import java.nio.file.Path;
  * owner or mode, and a new mount each leave one of the two as it was. Each value is 0 where the platform lacks it.
  *
  * @param directoryInode of the log's directory
- * @param manifestInode of {@code tidemark.bounds}, which the log overwrites in place
+ * @param boundsInode of {@code tidemark.bounds}, which the log overwrites in place
  * @param idInode of {@code partition.metadata}, which only a recovery replaces
  * @param changedMs the ctime of that file
  */
-public record FileIdentity(long directoryInode, long manifestInode, long idInode, long changedMs) {
+public record FileIdentity(long directoryInode, long boundsInode, long idInode, long changedMs) {
     /** One tick of the kernel's coarse clock. */
     private static final long TICK_MS = 10;
 
@@ -35,23 +35,23 @@ public record FileIdentity(long directoryInode, long manifestInode, long idInode
                 Math.max(0, fileSystem.statusChangedMs(id)));
     }
 
-    /** Returns the manifest's {@link Bound#INODES}. */
+    /** Returns the bounds file's {@link Bound#INODES}. */
     long inodes() {
-        return (idInode * FACTOR + manifestInode) & Long.MAX_VALUE;
+        return (idInode * FACTOR + boundsInode) & Long.MAX_VALUE;
     }
 
     /**
-     * Whether both files are others than those that a manifest has recorded. One new file proves nothing, because a
+     * Whether both files are others than those that a bounds file has recorded. One new file proves nothing, because a
      * crash during a recovery leaves a new {@code partition.metadata}.
      */
-    public boolean areNew(LowerBounds manifest) {
-        final long stored = manifest.get(Bound.INODES);
+    public boolean areNew(LowerBounds bounds) {
+        final long stored = bounds.get(Bound.INODES);
         if (idInode == 0 || stored == inodes()) {
             return false;
         }
-        // The inode that partition.metadata had if the manifest is still the same file.
-        final long impliedIdInode = ((stored - manifestInode) * FACTOR_INVERSE) & Long.MAX_VALUE;
-        final boolean isIdSame = stored / FACTOR == idInode && manifest.get(Bound.CHANGED_MS) == changedMs;
+        // The inode that partition.metadata had if the bounds file is still the same file.
+        final long impliedIdInode = ((stored - boundsInode) * FACTOR_INVERSE) & Long.MAX_VALUE;
+        final boolean isIdSame = stored / FACTOR == idInode && bounds.get(Bound.CHANGED_MS) == changedMs;
         return impliedIdInode >= INODE_MAX && !isIdSame;
     }
 

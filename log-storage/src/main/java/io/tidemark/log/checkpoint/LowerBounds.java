@@ -21,7 +21,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The manifest of a log. It describes the log without its data directory, and shows that one of its other files was
+ * The bounds file of a log. It describes the log without its data directory, and shows that one of its other files was
  * cut, removed or replaced by an older copy. It names the files and the run that wrote it, because its bounds prove a
  * loss only there. Replicas keep none, because they compare themselves with their leader.
  *
@@ -161,7 +161,7 @@ public final class LowerBounds {
         bounds.write(LogFile.BOUNDS.in(logDirectory), true);
     }
 
-    /** Whether the log keeps a manifest, as all but replicas do. */
+    /** Whether the log keeps a bounds file, as all but replicas do. */
     public boolean hasFile() {
         return path != null;
     }
@@ -207,7 +207,7 @@ public final class LowerBounds {
         values[slot(bound)] = value;
     }
 
-    /** Ties the manifest to the present files and to a run. The next write stores that. */
+    /** Ties the bounds file to the present files and to a run. The next write stores that. */
     public synchronized void claim(long home, long run) {
         claimedHome = home;
         put(Bound.HOME, ownsStart(home) ? home ^ 1 : home);
@@ -297,7 +297,7 @@ public final class LowerBounds {
         return ownsStart(home) ? get(Bound.LOG_START) : 0;
     }
 
-    /** Whether the manifest was written under this name in this data directory. */
+    /** Whether the bounds file was written under this name in this data directory. */
     public synchronized boolean isAt(long home) {
         return get(Bound.HOME) == home || ownsStart(home);
     }

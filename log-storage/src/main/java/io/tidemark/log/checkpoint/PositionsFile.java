@@ -162,7 +162,7 @@ public final class PositionsFile {
             SmallFile.overwrite(fileSystem, temporary, text);
             fileSystem.rename(temporary, mirror);
         } catch (final IOException e) {
-            // A commit must succeed on a full disk. The manifest shows that the positions are missing here.
+            // A commit must succeed on a full disk. The bounds file shows that the positions are missing here.
             fileSystem.delete(temporary);
             fileSystem.delete(mirror);
         }

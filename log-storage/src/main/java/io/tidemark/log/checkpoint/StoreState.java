@@ -103,9 +103,9 @@ public record StoreState(
                 features);
     }
 
-    /** Returns the run from which every run, the next one included, keeps the manifests of its logs up to date. */
-    public long manifestsSince() {
-        return copy.manifestsSince() < 0 ? run + 1 : copy.manifestsSince();
+    /** Returns the run from which every run, the next one included, keeps the bounds files of its logs up to date. */
+    public long boundsSince() {
+        return copy.boundsSince() < 0 ? run + 1 : copy.boundsSince();
     }
 
     /** The same state under the next run number. */
@@ -165,14 +165,14 @@ public record StoreState(
                 + "\ncontrollerEpoch="
                 + controllerEpoch + "\ntimeMs=" + clock.timeMs() + "\nnanoTime=" + clock.nanoTime() + "\nwallClock="
                 + clock.wallClock().encode() + "\nfilesPlacedMs=" + copy.filesPlacedMs() + "\ncopiedAt="
-                + copy.copiedAt() + "\nrecordsImports=" + recordsImports + "\n" + encodeManifests();
+                + copy.copiedAt() + "\nrecordsImports=" + recordsImports + "\n" + encodeBounds();
     }
 
-    /** Only release 0.5 reads the last two lines. With these values, it takes no manifest of 0.4 for a copy. */
-    private String encodeManifests() {
-        return copy.manifestsSince() < 0
+    /** Only release 0.5 reads the last two lines. With these values, it takes no bounds file of 0.4 for a copy. */
+    private String encodeBounds() {
+        return copy.boundsSince() < 0
                 ? ""
-                : "manifestsSince=" + copy.manifestsSince() + "\nmanifestsFoundMs=" + Long.MAX_VALUE
+                : "manifestsSince=" + copy.boundsSince() + "\nmanifestsFoundMs=" + Long.MAX_VALUE
                         + "\nmanifestsCopied=false\n";
     }
 

@@ -274,7 +274,7 @@ public final class OpenLog implements SizeLimit.Counted {
                 end = isFull ? truncation.restartAt(offset) : truncation.truncateTo(offset);
             }
             afterwards.run();
-            // A copy finds its current segments by the manifest, and no flush may follow. If this write is torn, the
+            // A copy finds its current segments by the bounds file, and no flush may follow. If this write is torn, the
             // positions count as flushed, so they are lowered first.
             owners().flushPoint().bounds().store();
             context.callbacks().sizeLimit().invalidate();

@@ -13,11 +13,11 @@ import java.util.Set;
 /**
  * All that {@link LogOrigin} decides from. It must be read before anything changes the log's directory.
  *
- * @param manifest the log's own
+ * @param bounds the log's own
  * @param logBytes the size of its segment files
  * @param lastBase the base offset of the last one, -1 if there is none
  */
-public record OriginEvidence(Checkpointed store, LowerBounds manifest, long logBytes, long lastBase, Set<Sign> signs) {
+public record OriginEvidence(Checkpointed store, LowerBounds bounds, long logBytes, long lastBase, Set<Sign> signs) {
     /** Kafka's snapshots have a header and entries. Tidemark's also have a trailer. */
     private static final int SNAPSHOT_HEADER_BYTES = 10;
 
@@ -25,7 +25,7 @@ public record OriginEvidence(Checkpointed store, LowerBounds manifest, long logB
 
     /** What the files show besides their content. Only the first proves a copy. */
     public enum Sign {
-        /** The manifest was written in other files than those that the directory has now. */
+        /** The bounds file was written in other files than those that the directory has now. */
         NEW_FILES,
         /** Another program has changed the times, owner, mode or name of the files, or has overwritten them. */
         TOUCHED,
@@ -33,7 +33,7 @@ public record OriginEvidence(Checkpointed store, LowerBounds manifest, long logB
         ZERO_TAIL,
         /** The data directory is unused, and the last producer snapshot is one of Kafka. */
         KAFKA_SNAPSHOT,
-        /** The manifest is of release 0.4, and the positions or settings are newer, so 0.3 may have written them. */
+        /** The bounds file is of release 0.4, and the positions or settings are newer, so 0.3 may have written them. */
         NEWER_SMALL_FILES,
         /** The checkpoint of the log starts is older than the log, so it may be that of a deleted log of its name. */
         OLDER_STARTS
@@ -43,20 +43,20 @@ public record OriginEvidence(Checkpointed store, LowerBounds manifest, long logB
         if (!fileSystem.isDirectory(logDir)) {
             return new OriginEvidence(store, LowerBounds.empty(fileSystem, logDir), 0, -1, Set.of());
         }
-        final LowerBounds manifest = LowerBounds.read(fileSystem, logDir);
+        final LowerBounds bounds = LowerBounds.read(fileSystem, logDir);
         final LastSegment last = LastSegment.in(fileSystem, logDir);
         final Set<Sign> signs = EnumSet.noneOf(Sign.class);
-        if (manifest.isTied()) {
+        if (bounds.isTied()) {
             final FileIdentity files = FileIdentity.of(fileSystem, logDir);
-            if (files.areNew(manifest) && fileSystem.hasStableInodes(logDir)) {
+            if (files.areNew(bounds) && fileSystem.hasStableInodes(logDir)) {
                 signs.add(Sign.NEW_FILES);
             }
-            if (files.changedMs() != manifest.get(Bound.CHANGED_MS)
+            if (files.changedMs() != bounds.get(Bound.CHANGED_MS)
                     || FileIdentity.isChangedAfterWrite(fileSystem, logDir)
                     || FileIdentity.isChangedAfterWrite(fileSystem, LogFile.BOUNDS.in(logDir))) {
                 signs.add(Sign.TOUCHED);
             }
-            if (last.logBytes() < manifest.get(Bound.CLOSED_BYTES) && last.hasZeroTail()) {
+            if (last.logBytes() < bounds.get(Bound.CLOSED_BYTES) && last.hasZeroTail()) {
                 signs.add(Sign.ZERO_TAIL);
             }
         } else {
@@ -65,16 +65,16 @@ public record OriginEvidence(Checkpointed store, LowerBounds manifest, long logB
         if (store.isUnused() && hasKafkaSnapshot(fileSystem, logDir, Math.max(0, last.baseOffset()))) {
             signs.add(Sign.KAFKA_SNAPSHOT);
         }
-        return new OriginEvidence(store, manifest, last.logBytes(), last.baseOffset(), signs);
+        return new OriginEvidence(store, bounds, last.logBytes(), last.baseOffset(), signs);
     }
 
     private static void readSignsOfEarlierReleases(FileSystem fileSystem, Path logDir, Set<Sign> signs)
             throws IOException {
         final Path data = logDir.resolveSibling("");
-        final Path manifest = LogFile.BOUNDS.in(logDir);
-        if (isOlder(fileSystem, manifest, LogFile.POSITIONS.in(logDir))
-                || isOlder(fileSystem, manifest, LogFile.POSITIONS.in(data))
-                || isOlder(fileSystem, manifest, LogFile.SETTINGS.in(logDir))) {
+        final Path bounds = LogFile.BOUNDS.in(logDir);
+        if (isOlder(fileSystem, bounds, LogFile.POSITIONS.in(logDir))
+                || isOlder(fileSystem, bounds, LogFile.POSITIONS.in(data))
+                || isOlder(fileSystem, bounds, LogFile.SETTINGS.in(logDir))) {
             signs.add(Sign.NEWER_SMALL_FILES);
         }
         if (isOlder(fileSystem, LogFile.LOG_STARTS.in(data), LogFile.PARTITION_METADATA.in(logDir))) {

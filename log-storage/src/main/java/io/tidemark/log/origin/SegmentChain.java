@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells the current segments of a log from stale ones. Each segment starts where the one before it ends, so the first
  * segment determines a chain. <b>The current chain is the one that the log has recorded</b>: by its size at a clean
- * close, or else by the hash in the manifest. If no chain matches, the result is the one from the log start, and is not
- * confirmed. Changes no file. Single use, one thread.
+ * close, or else by the hash in the bounds file. If no chain matches, the result is the one from the log start, and is
+ * not confirmed. Changes no file. Single use, one thread.
  */
 final class SegmentChain {
     /**
@@ -27,7 +27,7 @@ final class SegmentChain {
      *
      * @param current by their base offsets
      * @param isClosed whether they are those of the last clean close
-     * @param isRecorded whether that size or the manifest's hash confirms them
+     * @param isRecorded whether that size or the bounds file's hash confirms them
      */
     record Result(NavigableMap<Long, CandidateSegment> current, boolean isClosed, boolean isRecorded) {}
 
@@ -63,7 +63,7 @@ final class SegmentChain {
             final long next = Objects.requireNonNullElse(paths.higherKey(path.getKey()), Long.MAX_VALUE);
             // The hash covers every segment that a truncation has cut, so a marker above it is of another file.
             final boolean mayBeCut =
-                    !origin.isLive() || path.getKey() < origin.manifest().get(Bound.HASHED_BELOW);
+                    !origin.isLive() || path.getKey() < origin.bounds().get(Bound.HASHED_BELOW);
             files.put(path.getKey(), new CandidateSegment(logDir, path.getValue(), path.getKey(), next, mayBeCut));
         }
         return files;
@@ -82,7 +82,7 @@ final class SegmentChain {
             }
         }
         // Stale files can also form the chain from before the latest compaction.
-        final SegmentsHash hash = origin.manifest().segmentsHash();
+        final SegmentsHash hash = origin.bounds().segmentsHash();
         for (final long expected :
                 origin.isCopy() && hash.isKnown() ? List.of(hash.current(), hash.previous()) : List.<Long>of()) {
             for (final CandidateSegment first : firsts) {
@@ -101,7 +101,7 @@ final class SegmentChain {
      */
     private List<CandidateSegment> firstCandidates() {
         final long start =
-                Math.max(origin.logStart(), origin.isCopy() ? origin.manifest().get(Bound.LOG_START) : 0);
+                Math.max(origin.logStart(), origin.isCopy() ? origin.bounds().get(Bound.LOG_START) : 0);
         final long floor = Objects.requireNonNullElse(files.floorKey(start), files.firstKey());
         return new ArrayList<>(files.headMap(floor, true).descendingMap().values());
     }
@@ -114,7 +114,7 @@ final class SegmentChain {
             final End end = file.end(true);
             bytes += file.size;
             file = files.get(end.offset());
-            // A manifest can be older than a roll at exactly its end, but the marker of a clean close cannot.
+            // A bounds file can be older than a roll at exactly its end, but the marker of a clean close cannot.
             final boolean isLast = file == null || file.size == 0 || bytes == closedBytes;
             if (isLast && isClosedSize(bytes) && (end.offset() == origin.flushedOffset() || !end.isWhole())) {
                 if (file != null && file.size == 0) {
@@ -148,14 +148,14 @@ final class SegmentChain {
     /** Whether a segment was the last one when it was copied. A segment is trimmed before the next one is written. */
     private boolean wasActive(CandidateSegment file, End end, long nextBase) {
         return origin.isCopy()
-                && file.base >= origin.manifest().get(Bound.LAST_SEGMENT)
+                && file.base >= origin.bounds().get(Bound.LAST_SEGMENT)
                 && end.isWhole()
                 && end.offset() >= origin.flushedOffset()
                 && (end.hasZeroTail() || (end.offset() == origin.flushedOffset() && nextBase > end.offset()));
     }
 
     private boolean isClosedSize(long bytes) {
-        return bytes > 0 && (bytes == closedBytes || bytes == origin.manifest().get(Bound.CLOSED_BYTES));
+        return bytes > 0 && (bytes == closedBytes || bytes == origin.bounds().get(Bound.CLOSED_BYTES));
     }
 
     private static long bytesOf(Map<Long, CandidateSegment> segments) {

@@ -48,7 +48,7 @@ public record StaleFiles(Set<Path> segments, Set<Path> others, boolean isUnconfi
         }
         // Whether all records of each stale segment were deleted.
         final Map<Long, Boolean> stale = new TreeMap<>();
-        final boolean wasOpen = origin.isLive() && origin.manifest().get(Bound.CLOSED_BYTES) == 0;
+        final boolean wasOpen = origin.isLive() && origin.bounds().get(Bound.CLOSED_BYTES) == 0;
         boolean hasChoice = false;
         for (final CandidateSegment file : files.values()) {
             final Long before = chain.current().floorKey(file.base);
@@ -143,7 +143,7 @@ public record StaleFiles(Set<Path> segments, Set<Path> others, boolean isUnconfi
             throws IOException {
         final Path id = LogFile.PARTITION_METADATA.in(logDirectory);
         return origin.isCopy()
-                && origin.manifest().get(Bound.POSITIONS_SUM) == 0
+                && origin.bounds().get(Bound.POSITIONS_SUM) == 0
                 && OriginEvidence.isOlder(fileSystem, positions, id)
                 && (!origin.isLive() || FileIdentity.isChangedAfterWrite(fileSystem, id));
     }

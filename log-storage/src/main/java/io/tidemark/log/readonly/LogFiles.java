@@ -208,15 +208,15 @@ final class LogFiles {
                 && (origin.isForeign() || origin.logStart() < origin.store().logStart())) {
             return origin.logStart();
         }
-        final LowerBounds manifest = origin != null ? origin.manifest() : LowerBounds.read(fileSystem, directory);
+        final LowerBounds bounds = origin != null ? origin.bounds() : LowerBounds.read(fileSystem, directory);
         // The log may have deleted records or started again since the shared files were read.
         if (origin != null
                 && shared != null
                 && !shared.areStartsCorrupt()
-                && origin.logStart() == manifest.get(Bound.LOG_START)) {
+                && origin.logStart() == bounds.get(Bound.LOG_START)) {
             return origin.logStart();
         }
-        return Math.max(StoreView.logStart(fileSystem, dataDirectory, partition), manifest.startOwnedAt(home));
+        return Math.max(StoreView.logStart(fileSystem, dataDirectory, partition), bounds.startOwnedAt(home));
     }
 
     long recoveryPoint() throws IOException {

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param isOnlyCopy whether no leader can replace what is missing
  * @param mayBeReplaced whether another program may have replaced the files of its data directory
  * @param copied null unless the files were copied while the log ran. Then {@code flushedOffset} is that of the
- *     original, and this is what the manifest says about the segments
+ *     original, and this is what the bounds file says about the segments
  */
 public record LogEvidence(
         LastStop lastStop,

@@ -16,9 +16,9 @@ public interface StoreCallbacks {
     /**
      * Raises the durable start of a log before anything below it is deleted. The caller holds the flush lock.
      *
-     * @param inManifest stores the start in the log's manifest instead of the checkpoint, and returns whether it could
+     * @param inBounds stores the start in the log's bounds file instead of the checkpoint, and returns whether it could
      */
-    void raiseLogStart(LogStartChange change, BooleanSupplier inManifest) throws IOException;
+    void raiseLogStart(LogStartChange change, BooleanSupplier inBounds) throws IOException;
 
     /** Returns the features of the data directory. Never blocks. */
     Set<LogFeature> features();

@@ -80,7 +80,7 @@ final class ClosedLog {
         } else {
             this.origin = LogOrigin.read(fileSystem, logDir.directory(), stored);
         }
-        this.bounds = origin.manifest();
+        this.bounds = origin.bounds();
         store.takeStartFrom(origin, partition);
     }
 
@@ -122,7 +122,7 @@ final class ClosedLog {
         if (!origin.isForeign()) {
             return store.lastStopOf(partition, logDir.directory());
         }
-        // A power failure can keep the manifest of a closed log although the log was opened again.
+        // A power failure can keep the bounds file of a closed log although the log was opened again.
         final LastSegment last = LastSegment.in(fileSystem, logDir.directory());
         return last.logBytes() <= closedSizeBytes()
                         && last.baseOffset() <= bounds.get(Bound.LAST_SEGMENT)
@@ -202,7 +202,7 @@ final class ClosedLog {
         return origin.isLive() ? 0 : bounds.get(Bound.POSITIONS_SUM);
     }
 
-    /** Makes the manifest describe the log as it was opened, and warns where it could not be checked. */
+    /** Makes the bounds file describe the log as it was opened, and warns where it could not be checked. */
     void opened(OpenLog log, LogEvidence evidence, boolean isNew) throws IOException {
         final long start = log.view().startOffset();
         if (log.recoveryReport().lostOffsets() > 0 && origin.isLive()) {
@@ -274,7 +274,7 @@ final class ClosedLog {
     }
 
     /**
-     * Makes a copied or moved log an original of this data directory. The manifest is claimed last, so that a crash
+     * Makes a copied or moved log an original of this data directory. The bounds file is claimed last, so that a crash
      * leaves a log that is adopted again.
      *
      * @param endOffset the log is durable up to here
@@ -305,7 +305,7 @@ final class ClosedLog {
         origin = LogOrigin.original(bounds, store.about(partition));
     }
 
-    /** Each small file of a live copy may be older or newer than the segments and the manifest. */
+    /** Each small file of a live copy may be older or newer than the segments and the bounds file. */
     private void acceptOtherMoments(long endOffset) throws IOException {
         if (bounds.get(Bound.POSITIONS_SUM) > 0 && !fileSystem.exists(positionsFile.path())) {
             Warnings.ofLog("the copy of the log has no positions, although the original had some by the end of the"
@@ -433,7 +433,7 @@ final class ClosedLog {
                 || isRepaired;
     }
 
-    /** The sizes in the manifest will be wrong, and the repair makes the evidence permanent. */
+    /** The sizes in the bounds file will be wrong, and the repair makes the evidence permanent. */
     private void beginRepair(LogEvidence evidence) throws IOException {
         bounds.forgetSegments();
         if (origin.isForeign()) {

@@ -127,7 +127,8 @@ public final class LogLoader {
             }
             directories.make(partition, topicId);
         } else if (!isOnlyCopy || storeMetadata.isFromKafka(partition)) {
-            // A replica would let the manifest become wrong, as Kafka has. Only a log without one counts as imported.
+            // A replica would let the bounds file become wrong, as Kafka has. Only a log without one counts as
+            // imported.
             SmallFile.delete(fileSystem, LogFile.BOUNDS.in(logDir.directory()));
         }
         final boolean isImported = !isNew && layout.isImported(logDir.directory());

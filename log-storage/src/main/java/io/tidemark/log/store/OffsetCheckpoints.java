@@ -144,7 +144,7 @@ public final class OffsetCheckpoints {
 
     /** Durably replaces what is stored under a log's name with what the log's own directory says. */
     synchronized void adopt(TopicPartition partition, long recoveryPoint, long startOffset) throws IOException {
-        // The manifest has the flushed offset, so a higher recovery point can wait for the next checkpoint.
+        // The bounds file has the flushed offset, so a higher recovery point can wait for the next checkpoint.
         recoveryPoints.lower(partition, recoveryPoint, recoveryPoint);
         if (logStart(partition) != startOffset || !logStarts.isWritten()) {
             logStarts.set(Map.of(partition, startOffset));
@@ -277,14 +277,14 @@ public final class OffsetCheckpoints {
         raisedBy(changes).forEach(logStarts::setLater);
     }
 
-    /** Raises a log start that the log's manifest has stored. The next checkpoint includes it. */
+    /** Raises a log start that the log's bounds file has stored. The next checkpoint includes it. */
     synchronized void raiseLogStartLater(TopicPartition partition, long offset) {
         if (offset > logStart(partition)) {
             logStarts.setLater(partition, offset);
         }
     }
 
-    /** Whether logs that have a manifest store a deletion there, and leave the checkpoint for later. */
+    /** Whether logs that have a bounds file store a deletion there, and leave the checkpoint for later. */
     synchronized boolean hasManyLogStarts() {
         return logStarts.size() >= SealedOffsets.MANY_LOGS;
     }

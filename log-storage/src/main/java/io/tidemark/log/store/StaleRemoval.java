@@ -64,7 +64,7 @@ final class StaleRemoval {
         final boolean wasClosed = origin.isLive()
                 && !LogOrigin.read(fileSystem, logDir.directory(), stored).isLive();
         return wasClosed
-                ? new LogOrigin(LogOrigin.Kind.CLOSED_COPY, origin.manifest(), stored, origin.logStart())
+                ? new LogOrigin(LogOrigin.Kind.CLOSED_COPY, origin.bounds(), stored, origin.logStart())
                 : origin;
     }
 

@@ -75,9 +75,9 @@ public final class StoreListeners implements StoreCallbacks, OpenLog.Listener {
     }
 
     @Override
-    public void raiseLogStart(LogStartChange change, BooleanSupplier inManifest) throws IOException {
+    public void raiseLogStart(LogStartChange change, BooleanSupplier inBounds) throws IOException {
         final OffsetCheckpoints offsets = storeMetadata.offsets();
-        if (offsets.hasManyLogStarts() && inManifest.getAsBoolean()) {
+        if (offsets.hasManyLogStarts() && inBounds.getAsBoolean()) {
             offsets.raiseLogStartLater(change.partition(), change.startOffset());
         } else {
             offsets.raiseLogStarts(List.of(change));

@@ -129,12 +129,12 @@ public final class StoreMetadata {
                     takeStartFrom(originOf(partition), partition);
                 }
             } catch (final IOException | StorageException e) {
-                // The open of the log reads the manifest again.
+                // The open of the log reads the bounds file again.
             }
         }
     }
 
-    /** Takes over a log start that may be stored only in the log's manifest. */
+    /** Takes over a log start that may be stored only in the log's bounds file. */
     void takeStartFrom(LogOrigin origin, TopicPartition partition) {
         if (!origin.isForeign() && origin.logStart() > origin.store().logStart()) {
             offsets.raiseLogStartLater(partition, origin.logStart());
@@ -437,12 +437,12 @@ public final class StoreMetadata {
                 state.controllerEpoch(),
                 clock.checkpoint(),
                 new CopyEvidence(
-                        placedMs, copiedAt, isBrokers() || incarnation >= 0 ? -1 : stateAtOpen.manifestsSince()),
+                        placedMs, copiedAt, isBrokers() || incarnation >= 0 ? -1 : stateAtOpen.boundsSince()),
                 recordsImports,
                 state.lostLogs(),
                 state.features());
         // Earlier releases drop this field, and list no features. A log that opens lists its own archive.
-        final boolean followsEarlierRelease = !isBrokers() && state.copy().manifestsSince() < 0;
+        final boolean followsEarlierRelease = !isBrokers() && state.copy().boundsSince() < 0;
         final StoreState next = followsEarlierRelease ? StoreFeatures.withFoundArchives(directories, begun) : begun;
         offsets.beginRun();
         files.writeState(next);

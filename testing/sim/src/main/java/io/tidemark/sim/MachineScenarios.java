@@ -25,8 +25,8 @@ final class MachineScenarios {
 
     void shouldKeepTheLogOfASnapshotWithoutAManifest(Scenario scenario) {
         MachineWorkload counter = start(scenario);
-        snapshot(scenario, counter, Defect.LOST_MANIFEST);
-        snapshot(scenario, counter, Defect.LOST_MANIFEST);
+        snapshot(scenario, counter, Defect.LOST_TRAILER);
+        snapshot(scenario, counter, Defect.LOST_TRAILER);
         counter.finish();
         assertFalse(scenario.hasReached("state machine topics trimmed"));
     }

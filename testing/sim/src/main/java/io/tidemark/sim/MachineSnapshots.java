@@ -32,7 +32,7 @@ final class MachineSnapshots {
     /** What goes wrong with a snapshot. */
     enum Defect {
         NONE,
-        LOST_MANIFEST,
+        LOST_TRAILER,
         FLIPPED_BIT,
         /** The application writes bytes that it cannot restore. */
         UNREADABLE,
@@ -118,17 +118,17 @@ final class MachineSnapshots {
     void startWriting(SnapshotTask task, Defect defect) {
         try (task) {
             task.write(CHUNK_BYTES, unsent::add);
-            task.writeManifest(unsent::add);
+            task.writeTrailer(unsent::add);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        if (defect == Defect.LOST_MANIFEST) {
+        if (defect == Defect.LOST_TRAILER) {
             unsent.removeLast();
         } else if (defect == Defect.FLIPPED_BIT) {
-            byte[] manifest = unsent.removeLast();
+            byte[] trailer = unsent.removeLast();
             byte[] chunk = unsent.getLast();
             chunk[chunk.length - 1] ^= 1;
-            unsent.add(manifest);
+            unsent.add(trailer);
         }
         writing = task;
         isCompared = false;

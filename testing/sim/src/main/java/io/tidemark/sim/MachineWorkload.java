@@ -79,7 +79,7 @@ final class MachineWorkload {
         // One unreadable snapshot at most: the log is kept only for the two newest.
         int unreadable = random.nextInt(1, 6);
         List<Defect> others = List.of(
-                Defect.LOST_MANIFEST, Defect.FLIPPED_BIT, Defect.FLIPPED_BIT, Defect.SLOW, Defect.HUNG, Defect.EMPTY);
+                Defect.LOST_TRAILER, Defect.FLIPPED_BIT, Defect.FLIPPED_BIT, Defect.SLOW, Defect.HUNG, Defect.EMPTY);
         for (int i = 0; i < 20; i++) {
             int choice = random.nextInt(3 * others.size());
             workload.defects.add(

@@ -28,13 +28,13 @@ public final class Records {
         SNAPSHOT_REQUEST(2),
         SNAPSHOT_DONE(3),
         CHUNK(2),
-        MANIFEST(4),
+        TRAILER(4),
         HOLD(3),
         DEPARTURE(1),
         UPGRADE(3, 2),
-        VERSIONED_MANIFEST(5, 2),
+        VERSIONED_TRAILER(5, 2),
         /** Hosts up to release 0.5 skip it, so they neither restore its snapshot nor trim the log for it. */
-        DOUBTFUL_MANIFEST(5);
+        DOUBTFUL_TRAILER(5);
 
         private static final Type[] BY_CODE = values();
 

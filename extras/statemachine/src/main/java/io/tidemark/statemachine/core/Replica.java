@@ -168,7 +168,7 @@ public final class Replica {
             case SNAPSHOT_DONE -> onSnapshotDone(fields, timestampMs);
             case HOLD -> onHold(offset, fields);
             case UPGRADE -> onUpgrade(fields.getLong(), fields.getLong(), fields.getLong());
-            case CHUNK, MANIFEST, VERSIONED_MANIFEST, DOUBTFUL_MANIFEST -> events.onSkipped(offset);
+            case CHUNK, TRAILER, VERSIONED_TRAILER, DOUBTFUL_TRAILER -> events.onSkipped(offset);
         }
     }
 

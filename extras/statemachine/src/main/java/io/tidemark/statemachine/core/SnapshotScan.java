@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Verifies the snapshots in one pass over their topic, without keeping their bytes. */
 public final class SnapshotScan {
-    /** Chunks of several writers can be interleaved, and a writer that failed leaves no manifest. */
+    /** Chunks of several writers can be interleaved, and a writer that failed leaves no trailer. */
     private static final int INCOMPLETE_MAX = 1024;
 
     private static final int INTACT_MAX = 1024;
@@ -44,10 +44,10 @@ public final class SnapshotScan {
         final Records.Type type = Records.type(record);
         if (record != null && type == Records.Type.CHUNK) {
             onChunk(recordOffset, Records.fields(record));
-        } else if (record != null && (type == Records.Type.MANIFEST || type == Records.Type.VERSIONED_MANIFEST)) {
-            onManifest(Records.fields(record), type == Records.Type.VERSIONED_MANIFEST, intact);
-        } else if (record != null && type == Records.Type.DOUBTFUL_MANIFEST) {
-            onManifest(Records.fields(record), true, doubtful);
+        } else if (record != null && (type == Records.Type.TRAILER || type == Records.Type.VERSIONED_TRAILER)) {
+            onTrailer(Records.fields(record), type == Records.Type.VERSIONED_TRAILER, intact);
+        } else if (record != null && type == Records.Type.DOUBTFUL_TRAILER) {
+            onTrailer(Records.fields(record), true, doubtful);
         }
     }
 
@@ -70,7 +70,7 @@ public final class SnapshotScan {
         }
     }
 
-    private void onManifest(ByteBuffer fields, boolean hasVersion, NavigableMap<Long, StoredSnapshot> found) {
+    private void onTrailer(ByteBuffer fields, boolean hasVersion, NavigableMap<Long, StoredSnapshot> found) {
         final long id = fields.getLong();
         final long offset = fields.getLong();
         final long size = fields.getLong();
@@ -110,7 +110,7 @@ public final class SnapshotScan {
         return doubtful.containsKey(offset);
     }
 
-    /** Returns whether a snapshot that is newer than every intact one did not match its manifest. */
+    /** Returns whether a snapshot that is newer than every intact one did not match its trailer. */
     public boolean isNewestCorrupt() {
         return newestCorrupt > (intact.isEmpty() ? -1 : intact.lastKey());
     }

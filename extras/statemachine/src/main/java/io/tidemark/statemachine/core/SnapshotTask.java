@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Turns one captured state into chunks and a manifest, and says what may be trimmed once they have been read back. */
+/** Turns one captured state into chunks and a trailer, and says what may be trimmed once they have been read back. */
 public final class SnapshotTask implements AutoCloseable {
     /** The view that declares an empty state. */
     public static final Snapshot EMPTY = out -> {};
@@ -112,20 +112,20 @@ public final class SnapshotTask implements AutoCloseable {
     }
 
     /** Passes on the record that follows the chunks. Once it is stored, hosts can restore this snapshot. */
-    public void writeManifest(Predicate<byte[]> sink) throws IOException {
-        if (!sink.test(manifest())) {
+    public void writeTrailer(Predicate<byte[]> sink) throws IOException {
+        if (!sink.test(trailer())) {
             throw tooLarge();
         }
     }
 
-    private byte[] manifest() {
+    private byte[] trailer() {
         if (isDoubtful()) {
-            return Records.of(Records.Type.DOUBTFUL_MANIFEST, id, offset, size, checksum, version);
+            return Records.of(Records.Type.DOUBTFUL_TRAILER, id, offset, size, checksum, version);
         }
         // An earlier release must not restore a state past an upgrade, which it would then ignore.
         return version == 0
-                ? Records.of(Records.Type.MANIFEST, id, offset, size, checksum)
-                : Records.of(Records.Type.VERSIONED_MANIFEST, id, offset, size, checksum, version);
+                ? Records.of(Records.Type.TRAILER, id, offset, size, checksum)
+                : Records.of(Records.Type.VERSIONED_TRAILER, id, offset, size, checksum, version);
     }
 
     private static IOException tooLarge() {

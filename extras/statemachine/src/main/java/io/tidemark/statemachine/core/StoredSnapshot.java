@@ -1,7 +1,7 @@
 package io.tidemark.statemachine.core;
 
 /**
- * A snapshot whose chunks matched its manifest.
+ * A snapshot whose chunks matched its trailer.
  *
  * @param id the random id of its request
  * @param offset the offset of its request in the commands topic

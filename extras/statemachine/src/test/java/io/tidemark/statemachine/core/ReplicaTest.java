@@ -97,7 +97,7 @@ class ReplicaTest {
         host.append(Records.snapshotRequest(HOST, id));
         final List<byte[]> records = new ArrayList<>();
         host.task.write(50, records::add);
-        host.task.writeManifest(records::add);
+        host.task.writeTrailer(records::add);
         return records;
     }
 
@@ -159,7 +159,7 @@ class ReplicaTest {
         host.append(command(HOST, 0, 0));
         host.append(request(0, 1));
         final List<byte[]> records = snapshot(9);
-        // The manifest's size and checksum cover the layout of the replica's state.
+        // The trailer's size and checksum cover the layout of the replica's state.
         assertEquals(
                 "544d534d0108" + "%016x%016x%016x%016x".formatted(9, 2, 0xb3, 0x2de1311e),
                 hex.formatHex(records.get(records.size() - 1)));

@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A log that was restored or moved into a closed data directory is described by its manifest until it is opened. So is
- * the start of a log that was not closed, if its log store has many log starts.
+ * A log that was restored or moved into a closed data directory is described by its bounds file until it is opened. So
+ * is the start of a log that was not closed, if its log store has many log starts.
  */
 final class BroughtLogs {
     private static final int MANY_LOG_STARTS = 16;
@@ -22,7 +22,7 @@ final class BroughtLogs {
     static DirectoryState applyTo(DirectoryState state, Path directory) throws IOException {
         Map<String, SmallFiles.Line> store = valuesOf(directory.resolve(DirectoryState.STATE));
         long closedMs = changedMs(directory.resolve(DirectoryState.CLEAN_STOP));
-        // An earlier release leaves the manifests behind.
+        // An earlier release leaves the bounds files behind.
         if (!store.containsKey("manifestsSince")) {
             return state;
         }
@@ -36,15 +36,15 @@ final class BroughtLogs {
         for (Path log : PartitionCheck.entriesOf(directory)) {
             Path file = log.resolve("tidemark.bounds");
             String name = String.valueOf(log.getFileName());
-            Map<String, SmallFiles.Line> manifest = name.matches(".+-\\d+") ? valuesOf(file) : Map.of();
+            Map<String, SmallFiles.Line> bounds = name.matches(".+-\\d+") ? valuesOf(file) : Map.of();
             boolean isLater = areTimesOwn && Math.max(changedMs(log), changedMs(file)) > closedMs;
             // A backup has no home, and no indexes either.
-            boolean isBackup = number(manifest, "home") == 0;
-            if (manifest.containsKey("closedBytes") && (isLater || isBackup)) {
-                sizes.put(name, number(manifest, "closedBytes"));
-                points.put(name, number(manifest, "flushedOffset"));
-                starts.put(name, number(manifest, "logStartOffset"));
-                if (isBackup || number(manifest, "closedBytes") == 0) {
+            boolean isBackup = number(bounds, "home") == 0;
+            if (bounds.containsKey("closedBytes") && (isLater || isBackup)) {
+                sizes.put(name, number(bounds, "closedBytes"));
+                points.put(name, number(bounds, "flushedOffset"));
+                starts.put(name, number(bounds, "logStartOffset"));
+                if (isBackup || number(bounds, "closedBytes") == 0) {
                     running.add(name);
                 }
             }
@@ -53,7 +53,7 @@ final class BroughtLogs {
                 state.isClean(), state.isOurs(), running, sizes, points, state.highWatermarks(), starts);
     }
 
-    /** Returns the state with the log starts that the manifests have and the checkpoint still lacks. */
+    /** Returns the state with the log starts that the bounds files have and the checkpoint still lacks. */
     static DirectoryState withLateStarts(DirectoryState state, Path directory) throws IOException {
         Map<String, SmallFiles.Line> store = valuesOf(directory.resolve(DirectoryState.STATE));
         if (state.logStarts().size() < MANY_LOG_STARTS || !store.containsKey("manifestsSince")) {
@@ -62,11 +62,11 @@ final class BroughtLogs {
         Map<String, Long> starts = new HashMap<>(state.logStarts());
         for (Path log : PartitionCheck.entriesOf(directory)) {
             String name = String.valueOf(log.getFileName());
-            Map<String, SmallFiles.Line> manifest = valuesOf(log.resolve("tidemark.bounds"));
+            Map<String, SmallFiles.Line> bounds = valuesOf(log.resolve("tidemark.bounds"));
             if (!state.stopOf(name).isClean()
-                    && manifest.containsKey("run")
-                    && number(manifest, "run") >= number(store, "manifestsSince")) {
-                starts.merge(name, number(manifest, "logStartOffset"), Math::max);
+                    && bounds.containsKey("run")
+                    && number(bounds, "run") >= number(store, "manifestsSince")) {
+                starts.merge(name, number(bounds, "logStartOffset"), Math::max);
             }
         }
         return new DirectoryState(

@@ -68,7 +68,7 @@ class ReleasedLogsTest {
         }
     }
 
-    /** The new data directory has no checkpoints, so the start of a log can only come from its manifest. */
+    /** The new data directory has no checkpoints, so the start of a log can only come from its bounds file. */
     @ParameterizedTest
     @EnumSource(from = "FIFTH")
     void shouldOpenNamedLogsWithoutTheirDataDirectory(ReleasedFiles release, @TempDir Path other) throws IOException {
@@ -81,7 +81,7 @@ class ReleasedLogsTest {
         assertEquals(expected("closed"), describeNamedLogs(other));
     }
 
-    /** The manifest says whether the log was closed, and how far it was flushed. */
+    /** The bounds file says whether the log was closed, and how far it was flushed. */
     @ParameterizedTest
     @EnumSource(from = "FIFTH")
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Windows does not show that a directory is a copy")

@@ -18,7 +18,7 @@ import java.util.Objects;
  * one new inode with a new ctime is enough here, on any file system.
  *
  * @param directoryInode of the log's directory; 0 if unknown
- * @param fileInode of the manifest; 0 if unknown. A new directory often gets the inode of one that was just deleted.
+ * @param fileInode of the bounds file; 0 if unknown. A new directory often gets the inode of one that was just deleted.
  * @param changedMs 0 if unknown
  * @param path of the log's directory, without symbolic links
  * @param isClosed whether the owner has closed the log
@@ -37,7 +37,7 @@ public record Home(long directoryInode, long fileInode, long changedMs, String p
             return UNKNOWN;
         }
         final Path path = StoreLocation.resolved(logDirectory.toAbsolutePath());
-        return new Home(files.directoryInode(), files.manifestInode(), files.changedMs(), path.toString(), false);
+        return new Home(files.directoryInode(), files.boundsInode(), files.changedMs(), path.toString(), false);
     }
 
     public Home closed(boolean isNowClosed) {
