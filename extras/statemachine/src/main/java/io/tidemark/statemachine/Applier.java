@@ -151,7 +151,7 @@ final class Applier implements Runnable, RecordHandler, Replica.Events {
     }
 
     private void awaitRetry(TidemarkException failure) {
-        context.obstacle = "waiting: " + failure.getMessage();
+        context.setObstacle("waiting: " + failure.getMessage());
         if (System.nanoTime() - nextWarningNs >= 0 && !host.hasEnded()) {
             nextWarningNs = System.nanoTime() + WARNING_INTERVAL_NS;
             LOG.warn("state machine {} is {}", settings.name(), context.obstacle);

@@ -80,7 +80,10 @@ final class HostContext {
         nextOffset.setRelease(offset);
     }
 
-    void enter(MachineStatus.State next, @Nullable String reason) {
+    /** Gives the reason for a wait within the present phase. */
+void setObstacle(String reason) { obstacle = reason; }
+
+void enter(MachineStatus.State next, @Nullable String reason) {
         obstacle = reason;
         phase = next;
     }

@@ -85,7 +85,7 @@ final class SnapshotLoader implements AutoCloseable {
         final long requestOffsetMin = reader.endOf(host.settings.commands());
         // A running host takes over a request that stays unanswered.
         host.tryAppend(Records.snapshotRequest(host.id, host.newId()));
-        host.obstacle = "waiting for another host to write a snapshot, because none that is intact reaches the log";
+        host.setObstacle("waiting for another host to write a snapshot, because none that is intact reaches the log");
         LOG.warn("state machine {} is {}", host.settings.name(), host.obstacle);
         final long silenceNs = Math.min(SILENCE_MAX_NS, host.settings.timeout().toNanos());
         SnapshotScan scan = first;

@@ -76,17 +76,10 @@ public final class SegmentWriter {
      * µs of CPU and writing the page costs 0.9 µs.
      */
     private static final int WRITTEN_MIN = PAGE;
-    /**
-     * Up to so many small batches per fsync, system calls cost less than the mapping. An fsync write-protects the page,
-     * so the next store faults, and the next fsync writes the whole {@link #STEP} instead of one block.
-     */
-    private static final int WRITES_PER_FSYNC_MAX = 16;
     /** Minimum length written without a copy or preallocation. Shorter writes into a hole cost more than both. */
     private static final int LARGE_MIN = 32 * 1024;
-    /** Hysteresis, so that a few batches of another size do not change how pages are prepared. */
-    private static final int BALANCE_MAX = 256 * 1024;
-
-    /** Bytes of zeros per write. The kernel caches an aligned write as one unit, which an fsync writes whole. */
+    
+/** Bytes of zeros per write. The kernel caches an aligned write as one unit, which an fsync writes whole. */
     private static final int STEP = 64 * 1024;
     /** The step for a writer that is faster than preallocation. It takes about half the CPU time per byte. */
     private static final int LARGE_STEP = 256 * 1024;
@@ -128,25 +121,12 @@ public final class SegmentWriter {
 
     private final Settings settings;
     private final IndexBuilder index;
+private final WritePattern pattern;
     private volatile int allocated;
     private volatile long stalls;
-    /** Bytes stored into the mapping lately, less those written, within {@link #BALANCE_MAX}. The appender's. */
-    private int balance;
-    /** Whether most bytes were stored into the mapping lately, as the next ones will be. */
-    private volatile boolean isStoring;
-
-    /** Like {@link #balance}, for bytes that need preallocation against those of large batches. */
-    private int fillBalance;
-
-    private volatile boolean isFilling = true;
     /** Bytes of a rejected batch may remain between {@link #allocated} and this position. The appender's. */
     private int staleEnd;
 
-    private int fsyncsSeen;
-    /** Small batches since the last fsync began. Appending thread only. */
-    private long smallBatches;
-    /** Whether the last fsync covered at most {@link #WRITES_PER_FSYNC_MAX} of them. The appender's. */
-    private boolean isFsyncedOften;
     /** Whether the last batch was stored into the mapping. The appender's. */
     private boolean isMapped;
 
@@ -166,7 +146,7 @@ public final class SegmentWriter {
         this.settings = settings;
         isCopyOnWrite = settings.reserve().isCopyOnWrite();
         canStore = !isCopyOnWrite && !segment.isCopied();
-        isStoring = canStore;
+        pattern = new WritePattern(canStore);
         final int size = segment.size();
         capacity = Math.max(settings.segmentBytes(), size);
         // First, because it keeps the indexes from being dropped.
@@ -351,7 +331,7 @@ public final class SegmentWriter {
         final int from = allocated;
         final int used = segment.size();
         if (stopped
-                || !isFilling
+                || !pattern.isFilling()
                 || used == 0
                 || from - used >= Math.min(settings.extentMax(), (from - initialSize + 1) / 2)
                 || (from >= newest.limit() && !mapAhead(used))) {
@@ -392,7 +372,7 @@ public final class SegmentWriter {
         while (at < to) {
             final int end = at + Math.min(step - at % step, to - at);
             file.write(zeros.clear().limit(end - at), at);
-            if (isStoring && !settings.isGathering()) {
+            if (pattern.isStoring() && !settings.isGathering()) {
                 for (long page = at; page < end; page = roundedUp(page + 1)) {
                     pages.putByte((int) page, (byte) 0);
                 }
@@ -408,7 +388,7 @@ public final class SegmentWriter {
      * segment that was read before. Thread-safe.
      */
     public @Nullable MappedFile acquireIfStoring() {
-        return isStoring && !settings.isGathering() ? segment.acquireWritable() : null;
+        return pattern.isStoring() && !settings.isGathering() ? segment.acquireWritable() : null;
     }
 
     /** Whether batches are buffered until {@link #writeGathered}. */
@@ -443,14 +423,12 @@ public final class SegmentWriter {
         }
     }
 
-    /** Whether {@link #store} would put a batch into the mapping without allocating or deciding anything anew. */
+    /** Whether {@link #store} would put a batch into the mapping and change neither the file nor the pattern. */
     public boolean isPreparedFor(int length, long lastOffset) {
         final int at = segment.size();
         return isMapped
-                && balance == BALANCE_MAX
-                && smallBatches > WRITES_PER_FSYNC_MAX
-                && segment.fsyncs() == fsyncsSeen
-                && at >= staleEnd
+                && pattern.isSteady(segment.fsyncs())
+&& at >= staleEnd
                 && length < PAGE
                 && length <= Math.min(allocated, limit) - at
                 && lastOffset - segment.baseOffset() <= Integer.MAX_VALUE
@@ -485,8 +463,7 @@ public final class SegmentWriter {
             DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
             throws IOException {
         isMapped = chooseMapping(length);
-        if (balance == BALANCE_MAX && isMapped) {
-            // After a run of small batches, neither balance can rise further.
+        if (isMapped && pattern.isSaturated()) {
             reserve(length);
             return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
         }
@@ -494,13 +471,8 @@ public final class SegmentWriter {
         if (!isLarge || segment.size() < staleEnd) {
             reserve(length);
         }
-        balance = weighed(balance, isMapped, length);
-        fillBalance = weighed(fillBalance, !isLarge, length);
-        if (isStoring != balance >= 0 || isFilling != fillBalance >= 0) {
-            isStoring = balance >= 0;
-            isFilling = fillBalance >= 0;
-        }
-        if (isMapped) {
+        pattern.record(length, isMapped, isLarge);
+if (isMapped) {
             return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
         }
         final int staged = isLarge ? HEADER : length;
@@ -540,20 +512,7 @@ public final class SegmentWriter {
     }
 
     private boolean chooseMapping(int length) {
-        if ((length >= WRITTEN_MIN && !settings.storesAllSizes()) || !canStore || settings.isGathering()) {
-            return false;
-        }
-        final int fsyncs = segment.fsyncs();
-        if (fsyncs != fsyncsSeen) {
-            fsyncsSeen = fsyncs;
-            isFsyncedOften = smallBatches <= WRITES_PER_FSYNC_MAX;
-            smallBatches = 0;
-        }
-        return ++smallBatches > WRITES_PER_FSYNC_MAX || !isFsyncedOften;
-    }
-
-    private static int weighed(int sum, boolean adds, int length) {
-        return (int) (adds ? Math.min(BALANCE_MAX, (long) sum + length) : Math.max(-BALANCE_MAX, (long) sum - length));
+        return (length < WRITTEN_MIN || settings.storesAllSizes()) && canStore && !settings.isGathering() && pattern.countMappable(segment.fsyncs());
     }
 
     private boolean storeMapped(

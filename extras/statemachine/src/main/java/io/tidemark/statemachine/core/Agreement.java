@@ -9,7 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether one host's results are the odd ones, and when it publishes a {@link Vote}.
+ * Decides whether one host's results are the odd ones, and what its {@link Vote} says.
  *
  * <p>Every host publishes digests of its results, and compares those of every other host with its own. A host whose
  * digest has differed is an <i>opponent</i> from then on. A host is <i>outvoted</i> while a running opponent has a
@@ -21,13 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Agreement {
     private static final int PEERS_MAX = 256;
-    private static final long ROUND_NS = 1_000_000_000;
-
-    /** The results that callers have seen are published sooner, in case their host crashes. */
-    private static final long OWN_DELAY_NS = 50_000_000;
-
     /** How long a snapshot waits for the votes of other hosts. */
-    private static final long COMPARISON_NS = 2 * ROUND_NS;
+    private static final long COMPARISON_NS = 2 * VoteSchedule.ROUND_NS;
 
     private static final int ABSENT_ROUNDS = 5;
 
@@ -41,6 +36,7 @@ public final class Agreement {
 
     private final long host;
     private final Results results;
+private final VoteSchedule schedule;
 
     /** The least recently heard first. */
     private final Map<Long, Peer> peers = new LinkedHashMap<>();
@@ -59,17 +55,10 @@ public final class Agreement {
     private int confirmedSupport = 1;
     private boolean isAsked;
 
-    private boolean hasVoted;
-    private boolean isUrgent;
     private long firstVoteNs;
-    private long sentNs;
-    private long sentEnd;
-    private long storedEnd;
-    private boolean hasReadOwnVote;
+private boolean hasReadOwnVote;
     private long roundNs;
     private int unansweredRounds;
-    private boolean isWaiting;
-    private long waitingSinceNs;
     private long awaitedEnd;
     private long awaitedSinceNs;
 
@@ -128,6 +117,7 @@ public final class Agreement {
     Agreement(long host, Results results) {
         this.host = host;
         this.results = results;
+this.schedule = new VoteSchedule(results);
     }
 
     /** Makes every verdict last until its cause is gone, and keeps a contradicted host from outvoting another. */
@@ -162,7 +152,7 @@ public final class Agreement {
     void onVote(long offset, Vote vote) {
         if (vote.host() == host) {
             since = Math.min(since, offset);
-            storedEnd = Math.max(storedEnd, vote.end());
+            schedule.onStored(vote.end());
             hasReadOwnVote = true;
             return;
         }
@@ -175,7 +165,7 @@ public final class Agreement {
         peer.vote = vote;
         peer.voteOffset = offset;
         peer.silentRounds = 0;
-        isUrgent |= vote.since() == Vote.NEW;
+        schedule.hurryIf(vote.since() == Vote.NEW);
         final Results.Match match = results.compare(offset, vote.start(), vote.end(), vote.digest());
         if (match == Results.Match.SAME) {
             peer.agreedEnd = Math.max(peer.agreedEnd, vote.end());
@@ -197,7 +187,7 @@ public final class Agreement {
 
     void onSnapshotRequest(long offset) {
         results.onSnapshotRequest(offset);
-        isUrgent |= results.end() > sentEnd;
+        schedule.hurryIf(schedule.hasUnsent());
     }
 
     /** No host replays the commands before a complete snapshot, so earlier hosts no longer contradict this one. */
@@ -257,7 +247,7 @@ public final class Agreement {
         flags = (verdict == Verdict.OUTVOTED ? Vote.OUTVOTED : 0)
                 | (isContradicted ? Vote.CONTRADICTED : 0)
                 | (opponents > 0 || betterHost != 0 ? Vote.DISPUTED : 0);
-        isUrgent |= flags != flagsBefore || (opponents > 0 && confirmedSupport != supportBefore);
+        schedule.hurryIf(flags != flagsBefore || (opponents > 0 && confirmedSupport != supportBefore));
     }
 
     /** A host that has not answered this one's first vote may have crashed long ago. */
@@ -343,7 +333,7 @@ public final class Agreement {
 
     /** Returns whether {@link #poll} will return a vote within a round, even if no record arrives. */
     public boolean hasVoteDue() {
-        return isUrgent || since == NEVER || results.end() > storedEnd || isAsked || (flags & Vote.DISPUTED) != 0;
+        return schedule.hasNews() || since == NEVER || isAsked || (flags & Vote.DISPUTED) != 0;
     }
 
     /**
@@ -353,30 +343,16 @@ public final class Agreement {
      */
     public byte @Nullable [] poll(long nowNs, boolean isUnanswered) {
         unansweredRounds = isUnanswered ? unansweredRounds : 0;
-        if (hasReadOwnVote && nowNs - roundNs >= ROUND_NS) {
+        if (hasReadOwnVote && nowNs - roundNs >= VoteSchedule.ROUND_NS) {
             endRound(nowNs);
         }
-        if (!isWaiting) {
-            waitingSinceNs = nowNs;
-        }
-        isWaiting = hasVoteDue();
-        final boolean isOwnDue = results.ownEnd() > sentEnd && nowNs - sentNs >= OWN_DELAY_NS;
-        final boolean isRoundDue = isWaiting && nowNs - waitingSinceNs >= ROUND_NS;
-        if (hasVoted && !isUrgent && !isOwnDue && !isRoundDue) {
-            return null;
-        }
-        if (!hasVoted) {
-            hasVoted = true;
-            firstVoteNs = nowNs;
-            roundNs = nowNs;
-        }
-        final Results.Interval interval = results.after(isRoundDue ? storedEnd : sentEnd);
-        sentEnd = Math.max(sentEnd, interval.end);
-        sentNs = nowNs;
-        isUrgent = results.end() > sentEnd;
-        isWaiting = false;
-        return vote(interval, flags);
-    }
+        if (!schedule.hasVoted()) {
+firstVoteNs = nowNs;
+roundNs = nowNs;
+}
+final Results.Interval interval = schedule.poll(nowNs, hasVoteDue());
+return interval == null ? null : vote(interval, flags);
+}
 
     private void endRound(long nowNs) {
         hasReadOwnVote = false;
