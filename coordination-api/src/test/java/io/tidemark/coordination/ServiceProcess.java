@@ -1,5 +1,6 @@
 package io.tidemark.coordination;
 
+import io.tidemark.coordination.fixture.Processes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -19,10 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ServiceProcess implements AutoCloseable {
     private static final Duration DEADLINE = Await.DEADLINE;
-    private static final String GUARD = "exec 3<&0; pid=$1; shift; \"$@\" & child=$!; echo $child > \"$pid\";"
-            + " (cat > /dev/null; kill -9 $child) <&3 & wait $child";
+    private static final String WRITE_PID = "echo $$ > \"$0\"; exec \"$@\"";
 
-    private final List<String> command;
+private final List<String> command;
     private final Path log;
     private final Path pidFile;
     private @Nullable Process process;
@@ -44,15 +44,12 @@ public final class ServiceProcess implements AutoCloseable {
         if (process != null) {
             throw new IllegalStateException("the process runs: command=" + command);
         }
-        List<String> guarded = new ArrayList<>(List.of("sh", "-c", GUARD, "guard", pidFile.toString()));
+        List<String> guarded = new ArrayList<>(List.of("sh", "-c", WRITE_PID, pidFile.toString()));
         guarded.addAll(command);
         try {
             Files.deleteIfExists(pidFile);
-            process = new ProcessBuilder(guarded)
-                    .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                    .start();
-        } catch (IOException failed) {
+            process = Processes.start(Processes.guarded(guarded), log);
+} catch (IOException failed) {
             throw new UncheckedIOException("the process cannot be started: command=" + command, failed);
         }
     }
@@ -118,12 +115,8 @@ public final class ServiceProcess implements AutoCloseable {
 
     private void signal(String name) {
         try {
-            Process kill = new ProcessBuilder(
-                            "kill", name, Files.readString(pidFile).strip())
-                    .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                    .start();
-            if (!kill.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
+            Process kill = Processes.start(new ProcessBuilder("kill", name, Files.readString(pidFile).strip()), log);
+if (!kill.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
                 throw new AssertionError("no signal can be sent: signal=" + name + ", log=" + logText());
             }
         } catch (IOException failed) {

@@ -1,5 +1,7 @@
 package io.tidemark.coordination;
 
+import java.nio.ByteBuffer;
+import io.tidemark.coordination.fixture.LinkProxy;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -16,44 +18,33 @@ import org.jspecify.annotations.Nullable;
 
 /** A loopback TCP proxy that can close connections, or delay or drop their traffic while they stay open. */
 public final class TcpProxy implements AutoCloseable {
-    private static final int CHUNK_BYTES = 64 * 1024;
-
-    private final int targetPort;
-    private final ServerSocket acceptor;
-    private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
-    private final Gate requests = new Gate();
+    private final LinkProxy proxy;
+private final Gate requests = new RequestGate();
     private final Gate replies = new Gate();
     private final AtomicLong lostRequestBytes = new AtomicLong();
     private final AtomicReference<@Nullable Trigger> trigger = new AtomicReference<>();
     private volatile boolean refusing;
     private volatile boolean losingRequests;
-    private volatile boolean closed;
+    
+private TcpProxy(int targetPort) {
+proxy = new LinkProxy(0, targetPort, 0, prefix -> refusing ? null : new LinkProxy.Link(requests, replies));
+proxy.listen();
+}
 
-    private TcpProxy(int targetPort, ServerSocket acceptor) {
-        this.targetPort = targetPort;
-        this.acceptor = acceptor;
-    }
-
-    /** Begins to forward from a free port of the loopback address to the given one. */
+/** Begins to forward from a free port of the loopback address to the given one. */
     public static TcpProxy to(int targetPort) {
-        try {
-            TcpProxy proxy = new TcpProxy(targetPort, new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
-            proxy.run("accept", proxy::accept);
-            return proxy;
-        } catch (IOException failed) {
-            throw new UncheckedIOException("no free port for a proxy", failed);
-        }
-    }
+        return new TcpProxy(targetPort);
+}
 
-    /** The port for the client. */
+/** The port for the client. */
     public int port() {
-        return acceptor.getLocalPort();
+        return proxy.port();
     }
 
     /** Closes all current and new connections until {@link #heal}. */
     public void cut() {
         refusing = true;
-        closeAll();
+        proxy.disconnect();
     }
 
     /** Lets no byte through in either direction, while the connections look alive, until {@link #heal}. */
@@ -100,109 +91,40 @@ public final class TcpProxy implements AutoCloseable {
 
     @Override
     public void close() {
-        closed = true;
-        try {
-            acceptor.close();
-        } catch (IOException failed) {
-            throw new UncheckedIOException("proxy does not close: port=" + port(), failed);
-        } finally {
-            closeAll();
-            heal();
-        }
-    }
+        proxy.close();
+heal();
+}
 
-    private void accept() throws IOException {
-        while (!closed) {
-            Socket client = acceptor.accept();
-            if (refusing) {
-                client.close();
-            } else {
-                sockets.add(client);
-                run("connect", () -> connect(client));
-            }
-        }
-    }
+private record Trigger(String text, Runnable fault) {}
 
-    private void connect(Socket client) throws IOException {
-        Socket server;
-        try {
-            server = new Socket(InetAddress.getLoopbackAddress(), targetPort);
-        } catch (IOException unreachable) {
-            client.close();
-            throw unreachable;
-        }
-        sockets.add(server);
-        // Nagle's algorithm would delay each small message.
-        client.setTcpNoDelay(true);
-        server.setTcpNoDelay(true);
-        run("requests", () -> pump(client, server, requests));
-        run("replies", () -> pump(server, client, replies));
-    }
+    private final class RequestGate extends Gate {
+@Override
+public boolean passes(ByteBuffer bytes) throws IOException {
+Trigger next = trigger.get();
+if (next != null && StandardCharsets.ISO_8859_1.decode(bytes.duplicate()).toString().contains(next.text())) {
+next.fault().run();
+trigger.set(null);
+}
+pass();
+if (losingRequests) {
+lostRequestBytes.addAndGet(bytes.remaining());
+return false;
+}
+return true;
+}
+}
 
-    private void pump(Socket from, Socket to, Gate gate) throws IOException {
-        try (from;
-                to) {
-            byte[] chunk = new byte[CHUNK_BYTES];
-            InputStream in = from.getInputStream();
-            OutputStream out = to.getOutputStream();
-            for (int count = in.read(chunk); count >= 0; count = in.read(chunk)) {
-                Trigger next = trigger.get();
-                if (gate == requests
-                        && next != null
-                        && new String(chunk, 0, count, StandardCharsets.ISO_8859_1).contains(next.text())) {
-                    next.fault().run();
-                    trigger.set(null);
-                }
-                gate.pass();
-                if (losingRequests && gate == requests) {
-                    lostRequestBytes.addAndGet(count);
-                } else {
-                    out.write(chunk, 0, count);
-                }
-            }
-        } finally {
-            sockets.remove(from);
-            sockets.remove(to);
-        }
-    }
+/** Holds back data, but neither a new connection nor the end of an idle one. */
+private static class Gate implements LinkProxy.Direction {
+private boolean held;
 
-    private void closeAll() {
-        for (Socket socket : sockets) {
-            try {
-                socket.close();
-            } catch (IOException failed) {
-                throw new UncheckedIOException("connection does not close: " + socket, failed);
-            }
-        }
-    }
+        @Override
+public boolean isOpen() { return true; }
 
-    /** Runs a task that ends with the first failure of its connection, which is what such tasks are for. */
-    private void run(String name, Task task) {
-        Thread thread = new Thread(
-                () -> {
-                    try {
-                        task.run();
-                    } catch (IOException ended) {
-                        Thread.currentThread().setName("proxy-ended");
-                    }
-                },
-                "proxy-" + name);
-        thread.setDaemon(true);
-        thread.start();
-    }
+@Override
+public boolean passes(ByteBuffer bytes) throws IOException { pass(); return true; }
 
-    private record Trigger(String text, Runnable fault) {}
-
-    /** Something that waits for the network. */
-    private interface Task {
-        void run() throws IOException;
-    }
-
-    /** Lets through or holds back. */
-    private static final class Gate {
-        private boolean held;
-
-        synchronized void hold() {
+synchronized void hold() {
             held = true;
         }
 

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.coordination.fixture.Processes;
 import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -198,11 +199,8 @@ class CompressedRecordsTest {
         String classPath = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !entry.contains("zstd"))
                 .collect(Collectors.joining(File.pathSeparator));
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-cp",
-                        classPath,
-                        WithoutCodecsMain.class.getName(),
+        Process process = Processes.java(List.of("-cp",
+                        classPath), WithoutCodecsMain.class.getName(),
                         root.resolve("other").toString())
                 .redirectErrorStream(true)
                 .start();

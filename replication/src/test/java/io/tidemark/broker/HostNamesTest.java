@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -36,15 +37,10 @@ class HostNamesTest {
     @Test
     void shouldFindTheUsableAddressOfEachName(@TempDir Path directory) throws Exception {
         Path log = directory.resolve("output");
-        Process child = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
+        Process child = Processes.java(List.of("-XX:TieredStopAtLevel=1",
                         "-Xmx512m",
                         "-Djdk.net.hosts.file=" + Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost"),
-                        "-Dsun.net.inetaddr.ttl=0",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Scenarios.class.getName(),
+                        "-Dsun.net.inetaddr.ttl=0"), Scenarios.class.getName(),
                         directory.toString(),
                         Integer.toString(FreePorts.next()))
                 .redirectErrorStream(true)

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.coordination.fixture.Processes;
 import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
@@ -89,14 +90,9 @@ class ListenerFailoverTest {
 
     /** Two of three workers handle batches. */
     private Process startWorker(String addresses, boolean isTransactional) throws IOException {
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx128m",
+        return Processes.java(List.of("-Xmx128m",
                         "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        ListenerWorkerMain.class.getName(),
+                        "-XX:+UseSerialGC"), ListenerWorkerMain.class.getName(),
                         addresses,
                         Boolean.toString(isTransactional),
                         started++ % 3 == 1 ? "1" : "20")

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -50,12 +51,7 @@ class LocalMetadataTest {
     @Tag("slow")
     void shouldKeepTopicsWhenTheProcessIsKilled() throws Exception {
         Path data = root.resolve("my data");
-        Process process = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        SmallBrokerMain.class.getName(),
+        Process process = Processes.java(List.of("-XX:TieredStopAtLevel=1"), SmallBrokerMain.class.getName(),
                         data.toString())
                 .redirectErrorStream(true)
                 .start();

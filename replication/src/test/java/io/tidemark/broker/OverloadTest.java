@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -42,15 +43,10 @@ class OverloadTest {
     private final Set<String> other = ConcurrentHashMap.newKeySet();
 
     private static Process start(Path directory) throws IOException {
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx64m",
+        return Processes.java(List.of("-Xmx64m",
                         "-XX:MaxDirectMemorySize=64m",
                         "-XX:+UseSerialGC",
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        SmallBrokerMain.class.getName(),
+                        "-XX:+ExitOnOutOfMemoryError"), SmallBrokerMain.class.getName(),
                         directory.toString())
                 .redirectErrorStream(true)
                 .start();

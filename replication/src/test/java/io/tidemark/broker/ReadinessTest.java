@@ -14,7 +14,7 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.local.LocalStore;
-import io.tidemark.fixture.LinkProxy;
+import io.tidemark.coordination.fixture.LinkProxy;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.transport.http.HttpAddress;
 import io.tidemark.transport.http.RawHttp;

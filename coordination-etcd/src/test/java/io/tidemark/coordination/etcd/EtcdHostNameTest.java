@@ -1,5 +1,7 @@
 package io.tidemark.coordination.etcd;
 
+import java.util.List;
+import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.coordination.Await;
@@ -26,14 +28,8 @@ class EtcdHostNameTest {
         Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost app_etcd_1\n");
         Path log = directory.resolve("reader.log");
         try (EtcdServer server = EtcdServer.start(directory)) {
-            Process reader = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-XX:TieredStopAtLevel=1",
-                            "-Djdk.net.hosts.file=" + hosts,
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            Reader.class.getName(),
+            Process reader = Processes.java(List.of("-XX:TieredStopAtLevel=1",
+                            "-Djdk.net.hosts.file=" + hosts), Reader.class.getName(),
                             "etcd://unknown_host,app_etcd_1:" + server.port() + "/test")
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile())

@@ -1,5 +1,6 @@
 package io.tidemark.coordination.zk;
 
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.ServiceMember;
 import io.tidemark.coordination.TestIdentity;
@@ -140,20 +141,15 @@ final class ZkProcess extends ServiceMember {
                 "<configuration><appender name=\"c\" class=\"ch.qos.logback.core.ConsoleAppender\"><encoder>"
                         + "<pattern>%d %level %msg%n</pattern></encoder></appender>"
                         + "<root level=\"WARN\"><appender-ref ref=\"c\"/></root></configuration>");
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> options = new ArrayList<>(List.of(
                 "-Xmx128m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Xshare:auto",
                 "-Dlogback.configurationFile=" + log));
-        command.addAll(jvmOptions);
-        command.addAll(List.of(
-                "-cp",
-                System.getProperty("java.class.path"),
-                "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-                file.toString()));
-        launch(command, directory.resolve("server.log"));
+        options.addAll(jvmOptions);
+String main = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
+launch(Processes.java(options, main, file.toString()).command(), directory.resolve("server.log"));
     }
 
     @Override

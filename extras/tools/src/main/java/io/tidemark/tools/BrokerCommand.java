@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerListener;
@@ -12,7 +13,6 @@ import io.tidemark.tools.cli.TextFiles;
 import io.tidemark.tools.cli.UnusedSecurity;
 import io.tidemark.tools.metadata.LocalMoveRequest;
 import io.tidemark.tools.system.CommandFailure;
-import io.tidemark.tools.system.ParentWatch;
 import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Worker;
 import java.nio.file.Path;
@@ -163,7 +163,7 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
                 var unused = moves.run(() -> requests.serve(broker));
             }
             if (exitWithParent) {
-                ParentWatch.start(terminal().in(), shutdown::request);
+                Processes.watchParent(terminal().in(), shutdown::request);
             }
             BrokerState.Status status = broker.state().status();
             out().println(READY + broker.brokerId() + " address=" + broker.address()

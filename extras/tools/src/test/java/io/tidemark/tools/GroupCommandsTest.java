@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import io.tidemark.coordination.fixture.Processes;
 import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -94,12 +95,7 @@ final class GroupCommandsTest {
 
     @Test
     void shouldWarnThatAPipeCanHoldCommittedRecords() throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Tidemark.class.getName()));
+        List<String> command = Processes.java(List.of("-XX:TieredStopAtLevel=1"), Tidemark.class.getName()).command();
         command.addAll(List.of(arguments("consume --topic jobs --group g --timeout 0.1")));
         Process piped = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(piped.getInputStream().readAllBytes(), UTF_8);

@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -78,17 +79,13 @@ class MemberHostDefaultTest {
     }
 
     private ChildProcess start(int id, String names, String... options) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
+        List<String> command = Processes.java(List.of("-Xmx128m",
                 "-XX:TieredStopAtLevel=1",
                 "-Djdk.net.hosts.file="
-                        + Files.writeString(root.resolve(id + ".hosts"), "127.0.0.1 localhost\n" + names),
-                "--class-path=" + System.getProperty("java.class.path"),
-                Tidemark.class.getName(),
+                        + Files.writeString(root.resolve(id + ".hosts"), "127.0.0.1 localhost\n" + names)), Tidemark.class.getName(),
                 "broker",
                 "--id=" + id,
-                "--data=" + root.resolve("data-" + id)));
+                "--data=" + root.resolve("data-" + id)).command();
         command.addAll(List.of(options));
         return ChildProcess.start(new ChildProcess.Program("broker " + id, command, root.resolve(id + ".log")));
     }

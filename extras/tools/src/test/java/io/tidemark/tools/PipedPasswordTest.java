@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.nio.charset.StandardCharsets;
@@ -31,11 +32,7 @@ class PipedPasswordTest {
     }
 
     private static Process start(String... args) throws Exception {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-cp",
-                System.getProperty("java.class.path"),
-                "io.tidemark.tools.Tidemark"));
+        List<String> command = Processes.java(List.of(), "io.tidemark.tools.Tidemark").command();
         command.addAll(List.of(args));
         return new ProcessBuilder(command).redirectErrorStream(true).start();
     }

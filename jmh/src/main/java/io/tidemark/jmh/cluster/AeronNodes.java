@@ -1,5 +1,6 @@
 package io.tidemark.jmh.cluster;
 
+import io.tidemark.coordination.fixture.Ports;
 import io.aeron.CommonContext;
 import io.aeron.archive.Archive;
 import io.aeron.archive.ArchiveThreadingMode;
@@ -54,7 +55,7 @@ final class AeronNodes implements RunningCluster {
 
     AeronNodes(Path directory) throws IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> IoUtil.delete(new File(sharedMemory), true)));
-        List<String> endpoints = Arrays.stream(LoopbackPorts.take(Startup.NODES * PORTS_PER_NODE))
+        List<String> endpoints = IntStream.generate(Ports::findFree).limit((long) Startup.NODES * PORTS_PER_NODE)
                 .mapToObj(port -> Startup.HOST + ":" + port)
                 .toList();
         String members = IntStream.range(0, Startup.NODES)

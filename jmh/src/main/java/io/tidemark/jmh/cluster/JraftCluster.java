@@ -1,5 +1,7 @@
 package io.tidemark.jmh.cluster;
 
+import java.util.stream.IntStream;
+import io.tidemark.coordination.fixture.Ports;
 import com.alipay.remoting.rpc.RpcServer;
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Node;
@@ -44,7 +46,7 @@ final class JraftCluster implements RunningCluster {
         // Bolt fails requests above this mark, and the replicator then pauses.
         System.setProperty("bolt.channel_write_buf_high_water_mark", Integer.toString(64 << 20));
         RpcFactoryHelper.rpcFactory().ensurePipeline();
-        for (int port : LoopbackPorts.take(Startup.NODES)) {
+        for (int port : Ports.forBrokers(Startup.NODES).values()) {
             PeerId peer = new PeerId(Startup.HOST, port);
             // JRaft's own factory would listen on every interface.
             BoltRpcServer server = new BoltRpcServer(new RpcServer(Startup.HOST, port, true));

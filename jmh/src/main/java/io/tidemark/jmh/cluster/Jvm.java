@@ -1,5 +1,6 @@
 package io.tidemark.jmh.cluster;
 
+import io.tidemark.coordination.fixture.Processes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
@@ -21,8 +22,8 @@ public final class Jvm {
     /** Returns a command that keeps its temporary files in {@code directory}. */
     public static ProcessBuilder command(
             String classPath, boolean hasFlag, Path directory, Class<?> main, List<String> arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        List<String> options = new ArrayList<>(List.of(
+                
                 "-Xms1g",
                 "-Xmx1g",
                 "-XX:+UseG1GC",
@@ -35,12 +36,10 @@ public final class Jvm {
                 "-cp",
                 classPath));
         if (hasFlag) {
-            command.add("--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED");
+            options.add("--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED");
         }
-        command.add(main.getName());
-        command.addAll(arguments);
-        return new ProcessBuilder(command);
-    }
+        return Processes.java(options, main.getName(), arguments.toArray(String[]::new));
+}
 
     /** Starts a node, which must call {@link #haltWithParent}. */
     static Process startNode(Path directory, Class<?> main, String... arguments) throws IOException {
@@ -53,14 +52,9 @@ public final class Jvm {
     /** Keeps this JVM running until its standard input ends, which happens even if the parent is killed. */
     static void haltWithParent() {
         new Thread(() -> {
-                    try {
-                        System.in.transferTo(OutputStream.nullOutputStream());
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    } finally {
-                        Runtime.getRuntime().halt(0);
-                    }
-                })
+                    Processes.awaitParentExit(System.in);
+Runtime.getRuntime().halt(0);
+})
                 .start();
     }
 

@@ -1,5 +1,7 @@
 package io.tidemark.jmh.cluster;
 
+import io.tidemark.coordination.fixture.Ports;
+import io.tidemark.coordination.fixture.Processes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -7,9 +9,9 @@ import java.nio.file.Path;
 /** An etcd child process on free ports, which may not listen yet. */
 public record LoopbackEtcd(Process process, String uri) {
     public static LoopbackEtcd start(Path directory) {
-        int[] ports = LoopbackPorts.take(2);
-        String client = "http://" + Startup.HOST + ":" + ports[0];
-        String peer = "http://" + Startup.HOST + ":" + ports[1];
+        int port = Ports.findFree(2);
+        String client = "http://" + Startup.HOST + ":" + port;
+        String peer = "http://" + Startup.HOST + ":" + (port + 1);
         ProcessBuilder builder = new ProcessBuilder(
                 "etcd",
                 "--data-dir=" + directory.resolve("data"),
@@ -18,10 +20,9 @@ public record LoopbackEtcd(Process process, String uri) {
                 "--listen-peer-urls=" + peer,
                 "--initial-advertise-peer-urls=" + peer,
                 "--initial-cluster=default=" + peer);
-        builder.redirectErrorStream(true)
-                .redirectOutput(directory.resolve("etcd.log").toFile());
         try {
-            return new LoopbackEtcd(builder.start(), "etcd://" + Startup.HOST + ":" + ports[0] + "/bench");
+            Process process = Processes.start(builder, directory.resolve("etcd.log"));
+return new LoopbackEtcd(process, "etcd://" + Startup.HOST + ":" + port + "/bench");
         } catch (IOException failed) {
             throw new UncheckedIOException("etcd cannot be started; install Debian's etcd-server", failed);
         }

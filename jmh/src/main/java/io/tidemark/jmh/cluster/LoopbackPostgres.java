@@ -1,5 +1,7 @@
 package io.tidemark.jmh.cluster;
 
+import java.util.stream.IntStream;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import java.nio.file.Path;
 
@@ -8,7 +10,7 @@ public final class LoopbackPostgres {
     private LoopbackPostgres() {}
 
     public static LocalPostgres start(Path directory) {
-        return new LocalPostgres(directory.resolve("postgres"), LoopbackPorts.take(1)[0])
+        return new LocalPostgres(directory.resolve("postgres"), Ports.findFree())
                 .create()
                 .start();
     }

@@ -1,5 +1,6 @@
 package io.tidemark.jmh.cluster;
 
+import io.tidemark.coordination.fixture.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,8 +13,8 @@ import java.util.stream.IntStream;
 /** The processes, ports, directories and replica placement of three brokers, the same for Tidemark and Kafka. */
 final class Site {
     private final Path directory;
-    /** One for each broker, one for Kafka's controller, and a Kafka port for each of Tidemark's brokers. */
-    private final int[] ports;
+    /** One port for each broker, one for Kafka's controller, and a Kafka port for each of Tidemark's brokers. */
+    private final int firstPort = Ports.findFree(2 * Startup.NODES + 1);
 
     private final Map<Integer, Node> nodes = new HashMap<>();
 
@@ -21,7 +22,7 @@ final class Site {
 
     Site(Path directory) {
         this.directory = directory;
-        ports = LoopbackPorts.take(2 * Startup.NODES + 1);
+        
     }
 
     Path directory() {
@@ -33,11 +34,11 @@ final class Site {
     }
 
     int port(int id) {
-        return ports[id];
+        return firstPort + id;
     }
 
     int kafkaPort(int id) {
-        return ports[Startup.NODES + 1 + id];
+        return firstPort + Startup.NODES + 1 + id;
     }
 
     void start(int id, Class<?> main, String... arguments) throws IOException {

@@ -7,7 +7,7 @@ import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.cluster.ZooKeeperCommand;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.ChildProcesses;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;

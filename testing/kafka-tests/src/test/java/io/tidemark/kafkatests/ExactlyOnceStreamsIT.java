@@ -1,5 +1,6 @@
 package io.tidemark.kafkatests;
 
+import io.tidemark.coordination.fixture.Processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,7 +12,6 @@ import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.Producer;
 import io.tidemark.tools.system.ChildProcess;
-import io.tidemark.tools.system.ParentWatch;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -106,7 +106,7 @@ class ExactlyOnceStreamsIT extends BrokerProcessesCase {
         private Application() {}
 
         public static void main(String[] arguments) {
-            ParentWatch.start(System.in, () -> Runtime.getRuntime().halt(0));
+            Processes.watchParent(System.in, () -> Runtime.getRuntime().halt(0));
             StreamsBuilder builder = new StreamsBuilder();
             builder.<String, String>stream("words")
                     .groupBy((key, word) -> word)

@@ -1,8 +1,8 @@
 package io.tidemark.kafkatests;
 
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.tools.system.ChildProcess;
-import io.tidemark.tools.system.ParentWatch;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -55,7 +55,7 @@ record KafkaBroker(String address, ChildProcess.Command command) {
 
     /** Takes the configuration file. Formats the storage and runs the broker, until the test ends. */
     public static void main(String[] arguments) {
-        ParentWatch.start(System.in, () -> Runtime.getRuntime().halt(0));
+        Processes.watchParent(System.in, () -> Runtime.getRuntime().halt(0));
         String[] format = {"format", "--config", arguments[0], "--cluster-id=" + Uuid.randomUuid()};
         kafka.tools.StorageTool.execute(format, System.out);
         kafka.Kafka.main(arguments);

@@ -1,5 +1,6 @@
 package io.tidemark.kafkatests;
 
+import io.tidemark.coordination.fixture.Processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -205,16 +206,11 @@ class MovingFromKafkaIT {
         Path file = directory.resolve(String.join(" ", guide.next("connect-mirror-maker.sh")));
         Files.writeString(file, guide.mirrorMakerFile());
         assertTrue(Files.exists(MIRROR_MAKER_CLIENTS), "run this test through Maven: missing=" + MIRROR_MAKER_CLIENTS);
-        List<String> line = new ArrayList<>();
-        line.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        line.addAll(KafkaBroker.JVM_OPTIONS);
-        line.addAll(List.of(
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                MIRROR_MAKER_CLIENTS + File.pathSeparator + System.getProperty("java.class.path"),
-                "org.apache.kafka.connect.mirror.MirrorMaker",
-                file.toString()));
-        var program = new ChildProcess.Program("MirrorMaker", line, directory.resolve("mirror-maker.log"));
+        List<String> options = new ArrayList<>(KafkaBroker.JVM_OPTIONS);
+String classPath = MIRROR_MAKER_CLIENTS + File.pathSeparator + System.getProperty("java.class.path");
+options.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", classPath));
+List<String> line = Processes.java(options, "org.apache.kafka.connect.mirror.MirrorMaker", file.toString()).command();
+var program = new ChildProcess.Program("MirrorMaker", line, directory.resolve("mirror-maker.log"));
         return children.start(program.name(), () -> ChildProcess.start(program));
     }
 

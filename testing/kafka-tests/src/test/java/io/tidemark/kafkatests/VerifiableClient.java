@@ -1,10 +1,10 @@
 package io.tidemark.kafkatests;
 
+import io.tidemark.coordination.fixture.Processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tidemark.tools.system.ParentWatch;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -28,7 +28,7 @@ final class VerifiableClient {
 
     /** Takes the event file, a main class and its arguments. Keeps events apart from logs, and ends with the test. */
     public static void main(String[] arguments) throws Exception {
-        ParentWatch.start(System.in, () -> System.exit(0));
+        Processes.watchParent(System.in, () -> System.exit(0));
         System.setOut(new PrintStream(new FileOutputStream(arguments[0]), true, UTF_8));
         Object rest = Arrays.copyOfRange(arguments, 2, arguments.length);
         Class.forName(arguments[1]).getMethod("main", String[].class).invoke(null, rest);

@@ -1,5 +1,6 @@
 package io.tidemark.coordination.zk.embedded;
 
+import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -65,15 +66,11 @@ class MemberHostTest {
 
     /** Runs {@link MemberMain}, and returns the lines that start with a prefix. */
     private List<String> findings(String prefix, String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
+        List<String> command = Processes.java(List.of("-XX:TieredStopAtLevel=1",
                 "-Xmx512m",
                 "--add-opens=java.base/java.lang=ALL-UNNAMED",
                 // A host may set this for a server of its own.
-                "-Dzookeeper.forceSync=no",
-                "--class-path=" + System.getProperty("java.class.path"),
-                MemberMain.class.getName()));
+                "-Dzookeeper.forceSync=no"), MemberMain.class.getName()).command();
         command.addAll(List.of(arguments));
         Ended ended = run(command);
         assertTrue(ended.code() == 0 && ended.output().lines().anyMatch("done"::equals), ended::output);

@@ -9,7 +9,7 @@ import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.LocalFiles;
 import io.tidemark.tools.system.Machine;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

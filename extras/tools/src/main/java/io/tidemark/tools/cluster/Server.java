@@ -1,6 +1,6 @@
 package io.tidemark.tools.cluster;
 
-import io.tidemark.fixture.LinkProxy;
+import io.tidemark.coordination.fixture.LinkProxy;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.CommandFailure;
 import java.io.UncheckedIOException;

@@ -1,8 +1,8 @@
 package io.tidemark.tools.cluster;
 
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.system.Directories;
-import io.tidemark.tools.system.ParentWatch;
 import io.tidemark.tools.system.Shutdown;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,7 +51,7 @@ public final class ZooKeeperCommand extends Subcommand implements Callable<Integ
                 Shutdown shutdown = Shutdown.graceful(GRACE)) {
             server.start(START_TIMEOUT_MS);
             shutdown.hold();
-            ParentWatch.start(terminal().in(), shutdown::request);
+            Processes.watchParent(terminal().in(), shutdown::request);
             out().println(READY + "127.0.0.1:" + server.getClientPort());
             out().flush();
             shutdown.awaitRequest();

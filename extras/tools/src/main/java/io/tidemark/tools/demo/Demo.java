@@ -5,7 +5,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.system.Terminal;
 import java.nio.file.Path;
 import java.util.List;

@@ -7,7 +7,7 @@ import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.system.Terminal;
 import java.time.Duration;
 import java.util.ArrayList;

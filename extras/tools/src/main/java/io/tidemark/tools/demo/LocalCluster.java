@@ -8,7 +8,7 @@ import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Directories;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tidemark.tools.soak;
 
-import io.tidemark.fixture.LinkProxy;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.LinkProxy;
+import io.tidemark.coordination.fixture.Ports;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;

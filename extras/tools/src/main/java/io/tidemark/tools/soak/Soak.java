@@ -8,7 +8,7 @@ import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.MemoryDisk;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.system.Programs;
 import io.tidemark.tools.system.ResourceUsage;
 import io.tidemark.tools.system.Shutdown;

@@ -2,7 +2,7 @@ package io.tidemark.tools.soak;
 
 import io.tidemark.client.Client;
 import io.tidemark.coordination.ReadMode;
-import io.tidemark.fixture.LinkProxy;
+import io.tidemark.coordination.fixture.LinkProxy;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;

@@ -1,7 +1,7 @@
 package io.tidemark.tools.soak;
 
 import io.tidemark.coordination.CoordinationConfig;
-import io.tidemark.fixture.LinkProxy;
+import io.tidemark.coordination.fixture.LinkProxy;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataStore;
 import io.tidemark.migration.MigrationOptions;

@@ -1,5 +1,6 @@
 package io.tidemark.tools.system;
 
+import io.tidemark.coordination.fixture.Processes;
 import java.io.File;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -15,16 +16,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * A child JVM or external program whose output goes to a file. The child detects the parent's exit when its standard
- * input closes: a JVM through {@link ParentWatch}, an external program through a wrapper shell. Thread-safe.
+ * A child JVM or external program whose output goes to a file. {@link Processes} says how it ends with its parent.
+ * Thread-safe.
  */
 public final class ChildProcess {
     /** The system property that names the launcher's class data sharing archive, if there is one. */
     private static final String CLASSES = "tidemark.classes";
-
-    /** Kills the program when its standard input closes. */
-    private static final String GUARD =
-            "exec 3<&0; \"$@\" & child=$!; (cat > /dev/null; kill -9 $child) <&3 & wait $child";
 
     private static final int TAIL_LINES = 20;
     private static final int TAIL_BYTES_MAX = 1 << 20;
@@ -56,50 +53,34 @@ public final class ChildProcess {
 
     /** Starts a child JVM. */
     public static ChildProcess start(Command command) {
-        List<String> line = new ArrayList<>();
-        line.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        List<String> options = new ArrayList<>();
+        
         String classes = System.getProperty(CLASSES);
         if (classes != null) {
-            line.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:cds*=off", "-D" + CLASSES + "=" + classes));
+            options.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:cds*=off", "-D" + CLASSES + "=" + classes));
         }
         // A limit on the JIT compiler saves the most CPU in short-lived children. The export selects Agrona's buffers.
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(option -> option.startsWith("-XX:TieredStopAtLevel=") || option.startsWith("--add-exports"))
-                .forEach(line::add);
-        line.addAll(command.jvmOptions());
-        if (!command.jvmOptions().contains("-cp")) {
-            line.addAll(List.of("-cp", absoluteClassPath()));
-        }
-        line.add(command.mainClass().getName());
-        line.addAll(command.arguments());
-        return start(command.name(), line, command.output());
-    }
+                .forEach(options::add);
+        options.addAll(command.jvmOptions());
+        String[] arguments = command.arguments().toArray(String[]::new);
+return start(command.name(), Processes.java(options, command.mainClass().getName(), arguments), command.output());
+}
 
-    /** Starts an external program under the wrapper shell. Windows has none, so there it survives a killed parent. */
+/** Starts an external program under the wrapper shell. Windows has none, so there it survives a killed parent. */
     public static ChildProcess start(Program program) {
-        List<String> line = new ArrayList<>(Machine.isWindows() ? List.of() : List.of("sh", "-c", GUARD, "guard"));
-        line.addAll(program.line());
-        return start(program.name(), line, program.output());
+        ProcessBuilder line = Machine.isWindows() ? new ProcessBuilder(program.line()) : Processes.guarded(program.line());
+return start(program.name(), line, program.output());
     }
 
-    private static ChildProcess start(String name, List<String> line, Path output) {
+    private static ChildProcess start(String name, ProcessBuilder line, Path output) {
         try {
             long outputStart = Files.exists(output) ? Files.size(output) : 0;
-            Process process = new ProcessBuilder(line)
-                    .redirectErrorStream(true)
-                    .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()))
-                    .start();
-            return new ChildProcess(name, process, output, outputStart);
-        } catch (IOException e) {
+            return new ChildProcess(name, Processes.start(line, output), output, outputStart);
+} catch (IOException e) {
             throw new CommandFailure("cannot start " + name + ": " + e.getMessage(), e);
         }
-    }
-
-    private static String absoluteClassPath() {
-        return Pattern.compile(File.pathSeparator, Pattern.LITERAL)
-                .splitAsStream(System.getProperty("java.class.path"))
-                .map(part -> Path.of(part).toAbsolutePath().toString())
-                .collect(Collectors.joining(File.pathSeparator));
     }
 
     public long pid() {

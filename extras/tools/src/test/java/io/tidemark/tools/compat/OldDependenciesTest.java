@@ -1,5 +1,6 @@
 package io.tidemark.tools.compat;
 
+import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -65,12 +66,9 @@ class OldDependenciesTest {
     @Tag("long")
     void shouldRunAndRestartAClusterWithoutJvmFlags(@TempDir Path directory) throws Exception {
         Path output = directory.resolve("output.txt");
-        ProcessBuilder builder = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
+        ProcessBuilder builder = Processes.java(List.of("-XX:TieredStopAtLevel=1",
                 "-cp",
-                classPath().stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator)),
-                Host.class.getName(),
+                classPath().stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator))), Host.class.getName(),
                 directory.toString());
         builder.environment().keySet().removeAll(Set.of("JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS"));
         Process host = builder.redirectErrorStream(true)

@@ -21,7 +21,7 @@ import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.Machine;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.watchdog.TestDeadline;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.tidemark.tools.memory;
 
+import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.tidemark.tools.system.ParentWatch;
 import io.tidemark.tools.system.ResourceUsage;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -17,7 +17,7 @@ public final class LoadMain {
 
     /** Takes its own directory, the size factor, the broker's pid, directory and ready line, and the loads to run. */
     public static void main(String[] args) {
-        ParentWatch.start(System.in, () -> Runtime.getRuntime().halt(1));
+        Processes.watchParent(System.in, () -> Runtime.getRuntime().halt(1));
         try {
             ResourceUsage.serve(Path.of(args[0]));
             var self = new MeasuredJvm(ProcessHandle.current(), Path.of(args[0]));

@@ -14,7 +14,7 @@ import io.tidemark.tools.MeasuredMain;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.ChildProcesses;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.system.ResourceUsage;
 import java.io.IOException;
 import java.net.InetAddress;

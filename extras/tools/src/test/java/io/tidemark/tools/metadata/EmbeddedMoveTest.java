@@ -20,7 +20,7 @@ import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataStore;
 import io.tidemark.migration.MigrationOptions;
 import io.tidemark.tools.CommandRun;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

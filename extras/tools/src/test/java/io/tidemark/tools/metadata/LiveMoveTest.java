@@ -30,7 +30,7 @@ import io.tidemark.tools.CommandRun;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

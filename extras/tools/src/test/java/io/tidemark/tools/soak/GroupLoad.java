@@ -1,5 +1,6 @@
 package io.tidemark.tools.soak;
 
+import io.tidemark.coordination.fixture.Processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.Client;
@@ -8,7 +9,6 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.Producer;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.tools.system.ParentWatch;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,7 +28,7 @@ final class GroupLoad {
 
     /** Takes the brokers' addresses, and a file whose creation ends the load. */
     public static void main(String[] args) {
-        ParentWatch.start(System.in, () -> Runtime.getRuntime().halt(1));
+        Processes.watchParent(System.in, () -> Runtime.getRuntime().halt(1));
         try (Client client = Client.connect(args[0]);
                 Producer producer = client.producer();
                 Consumer consumer = client.consumer(

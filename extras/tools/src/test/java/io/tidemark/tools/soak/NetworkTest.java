@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.fixture.LinkProxy;
+import io.tidemark.coordination.fixture.LinkProxy;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -10,7 +10,7 @@ import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.Machine;
-import io.tidemark.tools.system.Ports;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.system.TemporaryChange;
 import io.tidemark.watchdog.OptionalProgram;
 import io.tidemark.watchdog.TestDeadline;

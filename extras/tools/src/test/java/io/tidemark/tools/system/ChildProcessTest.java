@@ -1,5 +1,6 @@
 package io.tidemark.tools.system;
 
+import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -34,7 +35,7 @@ class ChildProcessTest {
 
         public static void main(String[] args) {
             System.out.println("ready " + args[0]);
-            ParentWatch.start(System.in, () -> Runtime.getRuntime().halt(7));
+            Processes.watchParent(System.in, () -> Runtime.getRuntime().halt(7));
             while (true) {
                 Machine.park(1_000_000_000);
             }
