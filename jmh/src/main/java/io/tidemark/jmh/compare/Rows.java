@@ -108,9 +108,10 @@ final class Rows {
 
     private void logLatency() {
         section = "Latency of a log";
+        // For some seconds, rare branches make the JIT recompile, and unoptimized calls would set the percentiles.
         String append = "LatencyBenchmark.%sAppend";
-        add("append-p99", "Append, p99", "ns", Kind.TIME, null, chroniclePair(append, "p99", 2, 3));
-        add("append-p9999", "Append, p99.99", "ns", Kind.TIME, null, chroniclePair(append, "p9999", 2, 3));
+        add("append-p99", "Append, p99", "ns", Kind.TIME, null, chroniclePair(append, "p99", 12, 5));
+        add("append-p9999", "Append, p99.99", "ns", Kind.TIME, null, chroniclePair(append, "p9999", 12, 5));
         add(
                 "tail-p50",
                 "From an append to a polling tail, p50",
