@@ -11,6 +11,9 @@
   <artifactId>tidemark-coordination-api</artifactId>
   <name>Tidemark coordination-api</name>
   <description>One interface over coordination services, and the in-process back end</description>
+  <properties>
+    <fixtures>io/tidemark/coordination/fixture/**</fixtures>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -23,10 +26,42 @@
     </dependency>
   </dependencies>
   <build>
+    <testResources>
+      <testResource>
+        <directory>src/test/resources</directory>
+      </testResource>
+      <!-- A user of the contract suite needs only the test jar. -->
+      <testResource>
+        <directory>${project.build.outputDirectory}</directory>
+        <includes>
+          <include>${fixtures}</include>
+        </includes>
+      </testResource>
+    </testResources>
     <plugins>
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <excludes>
+                <exclude>${fixtures}</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <id>fixtures</id>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>fixtures</classifier>
+              <includes>
+                <include>${fixtures}</include>
+              </includes>
+            </configuration>
+          </execution>
           <execution>
             <id>test-jar</id>
             <goals>

@@ -31,6 +31,12 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-coordination-api</artifactId>
+      <version>${project.version}</version>
+      <classifier>fixtures</classifier>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-replication</artifactId>
     </dependency>
     <dependency>

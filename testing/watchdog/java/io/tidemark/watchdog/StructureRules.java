@@ -1,5 +1,15 @@
 package io.tidemark.watchdog;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
+import com.tngtech.archunit.junit.LocationProvider;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import java.util.HashSet;
+import java.util.HashMap;
+import java.util.ArrayList;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
@@ -14,59 +24,104 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Measures that the architecture tests of several modules share. Each rule returns its violations, sorted. */
+/**
+ * The limits that the architecture test of every library applies to its module. Where a limit would force a worse
+ * design, that test lists an {@link Exemption}.
+ */
 public final class StructureRules {
+    /** What is measured, and its limit. A nested class counts as its top-level class, except for its fields. */
+    public enum Limit {
+        /** Classes that all depend on each other. The subject is the first of them by name. */
+        CYCLE(9),
+        /** Instance fields that are not final. A {@code Builder} has one for each setting, and is not measured. */
+        MUTABLE_FIELDS(16),
+        /** Classes that assign a field which they neither declare nor inherit. */
+        OTHER_WRITERS(1),
+        /** Classes of a package, without its {@code package-info}. */
+        PACKAGE_SIZE(30);
+
+        private final int max;
+
+        Limit(int max) {
+            this.max = max;
+        }
+
+        /** Lets a subject, named relative to {@code io.tidemark}, exceed this limit up to {@code count}. */
+        public Exemption exempt(String subject, int count, String reason) {
+            return new Exemption(this, "io.tidemark." + subject, count, reason);
+        }
+
+        /** Returns what this limit counts for each subject. */
+        public Map<String, Set<String>> measure(JavaClasses classes) {
+            return switch (this) {
+                case CYCLE -> cycles(classes);
+                case MUTABLE_FIELDS -> classes.stream()
+                        .filter(type -> !type.getSimpleName().equals("Builder"))
+                        .collect(Collectors.toMap(JavaClass::getName, StructureRules::mutableFields));
+                case OTHER_WRITERS -> classes.stream()
+                        .flatMap(type -> type.getFields().stream())
+                        .collect(Collectors.toMap(JavaField::getFullName, StructureRules::otherWriters));
+                case PACKAGE_SIZE -> classes.stream()
+                        .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
+                        .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.mapping(JavaClass::getSimpleName, Collectors.toSet())));
+            };
+        }
+    }
+
+    /** A subject that may exceed a limit, but not {@code count}. */
+    public record Exemption(Limit limit, String subject, int count, String reason) {}
+
+    /** Imports the main classes of the module under test, without its {@code fixture} package. */
+    public static final class MainClasses implements LocationProvider, ImportOption {
+        @Override
+        public Set<Location> get(Class<?> test) {
+            return Set.of(Location.of(Path.of("target", "classes").toAbsolutePath()));
+        }
+
+        @Override
+        public boolean includes(Location location) {
+            return !location.matches(FIXTURE);
+        }
+    }
+
+    private static final Pattern FIXTURE = Pattern.compile(".*/fixture/[^/]*");
+
     private StructureRules() {}
 
-    /** Returns each group of more than {@code max} top-level classes in which every class depends on every other. */
-    public static List<String> cyclesAbove(JavaClasses classes, int max) {
+    /** Fails if a subject exceeds a limit or its exemption, or if an exemption is no longer needed. */
+    public static void check(JavaClasses classes, Exemption... exemptions) {
+        assertFalse(classes.isEmpty(), "no classes were imported");
+        final List<Exemption> unused = new ArrayList<>(List.of(exemptions));
+        final Set<String> violations = new TreeSet<>();
+        for (final Limit limit : Limit.values()) {
+            limit.measure(classes).forEach((subject, counted) -> {
+                if (counted.size() > limit.max
+                        && !unused.removeIf(one -> one.limit == limit && one.subject.equals(subject) && counted.size() <= one.count)) {
+                    violations.add(limit + " of " + subject + " is " + counted.size() + ", above " + limit.max + ": " + counted);
+                }
+            });
+        }
+        unused.forEach(one -> violations.add("exceeded or no longer needed: " + one));
+        assertEquals("", String.join("\n", violations));
+    }
+
+    private static Map<String, Set<String>> cycles(JavaClasses classes) {
         final Map<String, Set<String>> uses = uses(classes);
-        final Map<String, Set<String>> reach = new TreeMap<>();
+        final Map<String, Set<String>> reach = new HashMap<>();
         uses.keySet().forEach(name -> reach.put(name, reachable(name, uses)));
-        return reach.keySet().stream()
-                .map(name -> reach.get(name).stream()
-                        .filter(other -> reach.get(other).contains(name))
-                        .toList())
-                .filter(cycle -> cycle.size() > max)
-                .map(cycle -> "a cycle has " + cycle.size() + " classes: " + cycle)
-                .distinct()
-                .sorted()
-                .toList();
+        final Map<String, Set<String>> cycles = new TreeMap<>();
+        reach.forEach((name, reached) -> {
+            final TreeSet<String> cycle = reached.stream()
+                    .filter(other -> reach.get(other).contains(name))
+                    .collect(Collectors.toCollection(TreeSet::new));
+            if (cycle.size() > 1) {
+                cycles.put(cycle.first(), cycle);
+            }
+        });
+        return cycles;
     }
 
-    /** Returns each class with more than {@code max} instance fields that are not final. Nested classes count apart. */
-    public static List<String> mutableFieldsAbove(JavaClasses classes, int max) {
-        return classes.stream()
-                .filter(type -> mutableFields(type).size() > max)
-                .map(type -> type.getName() + " has " + mutableFields(type).size() + " mutable fields: "
-                        + mutableFields(type))
-                .sorted()
-                .toList();
-    }
-
-    /** Returns each field that two or more top-level classes other than its own assign. */
-    public static List<String> fieldsAssignedBySeveralOthers(JavaClasses classes) {
-        return classes.stream()
-                .flatMap(type -> type.getFields().stream())
-                .filter(field -> otherWriters(field).size() > 1)
-                .map(field -> field.getFullName() + " is assigned by " + otherWriters(field))
-                .sorted()
-                .toList();
-    }
-
-    /** Returns each package with more than {@code max} top-level classes, without its {@code package-info}. */
-    public static List<String> packagesAbove(JavaClasses classes, int max) {
-        final Map<String, Long> sizes = classes.stream()
-                .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.counting()));
-        return sizes.entrySet().stream()
-                .filter(size -> size.getValue() > max)
-                .map(size -> size.getKey() + " has " + size.getValue() + " classes")
-                .sorted()
-                .toList();
-    }
-
-    /** Returns the dependencies among the given classes. A nested class counts as its top-level class. */
+/** Returns the dependencies among the given classes. A nested class counts as its top-level class. */
     public static Map<String, Set<String>> uses(JavaClasses classes) {
         final Map<String, Set<String>> uses = new TreeMap<>();
         classes.forEach(type -> uses.put(topLevelName(type), new TreeSet<>()));
@@ -80,7 +135,7 @@ public final class StructureRules {
     }
 
     private static Set<String> reachable(String from, Map<String, Set<String>> uses) {
-        final Set<String> reached = new TreeSet<>(uses.get(from));
+        final Set<String> reached = new HashSet<>(uses.get(from));
         final Deque<String> pending = new ArrayDeque<>(reached);
         while (!pending.isEmpty()) {
             uses.get(pending.pop()).stream().filter(reached::add).forEach(pending::push);
@@ -88,24 +143,25 @@ public final class StructureRules {
         return reached;
     }
 
-    private static List<String> mutableFields(JavaClass type) {
+    private static Set<String> mutableFields(JavaClass type) {
         return type.getFields().stream()
                 .filter(field -> !field.getModifiers().contains(JavaModifier.STATIC))
                 .filter(field -> !field.getModifiers().contains(JavaModifier.FINAL))
                 .map(JavaField::getName)
-                .sorted()
-                .toList();
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     private static Set<String> otherWriters(JavaField field) {
         return field.getAccessesToSelf().stream()
                 .filter(access -> access.getAccessType() == JavaFieldAccess.AccessType.SET)
-                .map(access -> topLevelName(access.getOriginOwner()))
+                .filter(access -> !access.getOriginOwner().isAssignableTo(field.getOwner().getName()))
+.map(access -> topLevelName(access.getOriginOwner()))
                 .filter(writer -> !writer.equals(topLevelName(field.getOwner())))
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
     private static String topLevelName(JavaClass type) {
-        return type.getName().replaceFirst("[$].*", "");
+        final int end = type.getName().indexOf('$');
+return end < 0 ? type.getName() : type.getName().substring(0, end);
     }
 }

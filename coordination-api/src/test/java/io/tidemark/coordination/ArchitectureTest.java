@@ -6,13 +6,16 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.watchdog.StructureRules;
+import io.tidemark.watchdog.StructureRules.Limit;
+import io.tidemark.watchdog.StructureRules.MainClasses;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.time.Clock;
@@ -23,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Dependency rules of this module. */
-@AnalyzeClasses(packages = "io.tidemark.coordination", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(locations = MainClasses.class, importOptions = MainClasses.class)
 @ArchTag("slow")
 final class ArchitectureTest {
     @ArchTest
@@ -108,4 +111,9 @@ final class ArchitectureTest {
                     resideInAPackage("io.tidemark.coordination"), resideInAPackage("io.tidemark.coordination.spi"));
 
     private ArchitectureTest() {}
+
+    @ArchTest
+    static void shouldKeepTheStructureRules(JavaClasses classes) {
+        StructureRules.check(classes, Limit.PACKAGE_SIZE.exempt("coordination", 47, "released API cannot move"));
+    }
 }

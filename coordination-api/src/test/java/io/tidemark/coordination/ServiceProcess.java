@@ -22,7 +22,7 @@ public final class ServiceProcess implements AutoCloseable {
     private static final Duration DEADLINE = Await.DEADLINE;
     private static final String WRITE_PID = "echo $$ > \"$0\"; exec \"$@\"";
 
-private final List<String> command;
+    private final List<String> command;
     private final Path log;
     private final Path pidFile;
     private @Nullable Process process;
@@ -49,7 +49,7 @@ private final List<String> command;
         try {
             Files.deleteIfExists(pidFile);
             process = Processes.start(Processes.guarded(guarded), log);
-} catch (IOException failed) {
+        } catch (IOException failed) {
             throw new UncheckedIOException("the process cannot be started: command=" + command, failed);
         }
     }
@@ -115,8 +115,9 @@ private final List<String> command;
 
     private void signal(String name) {
         try {
-            Process kill = Processes.start(new ProcessBuilder("kill", name, Files.readString(pidFile).strip()), log);
-if (!kill.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
+            Process kill = Processes.start(
+                    new ProcessBuilder("kill", name, Files.readString(pidFile).strip()), log);
+            if (!kill.waitFor(DEADLINE.toSeconds(), TimeUnit.SECONDS) || kill.exitValue() != 0) {
                 throw new AssertionError("no signal can be sent: signal=" + name + ", log=" + logText());
             }
         } catch (IOException failed) {

@@ -1,17 +1,9 @@
 package io.tidemark.coordination;
 
-import java.nio.ByteBuffer;
 import io.tidemark.coordination.fixture.LinkProxy;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -19,24 +11,24 @@ import org.jspecify.annotations.Nullable;
 /** A loopback TCP proxy that can close connections, or delay or drop their traffic while they stay open. */
 public final class TcpProxy implements AutoCloseable {
     private final LinkProxy proxy;
-private final Gate requests = new RequestGate();
+    private final Gate requests = new RequestGate();
     private final Gate replies = new Gate();
     private final AtomicLong lostRequestBytes = new AtomicLong();
     private final AtomicReference<@Nullable Trigger> trigger = new AtomicReference<>();
     private volatile boolean refusing;
     private volatile boolean losingRequests;
-    
-private TcpProxy(int targetPort) {
-proxy = new LinkProxy(0, targetPort, 0, prefix -> refusing ? null : new LinkProxy.Link(requests, replies));
-proxy.listen();
-}
 
-/** Begins to forward from a free port of the loopback address to the given one. */
+    private TcpProxy(int targetPort) {
+        proxy = new LinkProxy(0, targetPort, 0, prefix -> refusing ? null : new LinkProxy.Link(requests, replies));
+        proxy.listen();
+    }
+
+    /** Begins to forward from a free port of the loopback address to the given one. */
     public static TcpProxy to(int targetPort) {
         return new TcpProxy(targetPort);
-}
+    }
 
-/** The port for the client. */
+    /** The port for the client. */
     public int port() {
         return proxy.port();
     }
@@ -92,39 +84,48 @@ proxy.listen();
     @Override
     public void close() {
         proxy.close();
-heal();
-}
+        heal();
+    }
 
-private record Trigger(String text, Runnable fault) {}
+    private record Trigger(String text, Runnable fault) {}
 
     private final class RequestGate extends Gate {
-@Override
-public boolean passes(ByteBuffer bytes) throws IOException {
-Trigger next = trigger.get();
-if (next != null && StandardCharsets.ISO_8859_1.decode(bytes.duplicate()).toString().contains(next.text())) {
-next.fault().run();
-trigger.set(null);
-}
-pass();
-if (losingRequests) {
-lostRequestBytes.addAndGet(bytes.remaining());
-return false;
-}
-return true;
-}
-}
+        @Override
+        public boolean passes(ByteBuffer bytes) throws IOException {
+            Trigger next = trigger.get();
+            if (next != null
+                    && StandardCharsets.ISO_8859_1
+                            .decode(bytes.duplicate())
+                            .toString()
+                            .contains(next.text())) {
+                next.fault().run();
+                trigger.set(null);
+            }
+            pass();
+            if (losingRequests) {
+                lostRequestBytes.addAndGet(bytes.remaining());
+                return false;
+            }
+            return true;
+        }
+    }
 
-/** Holds back data, but neither a new connection nor the end of an idle one. */
-private static class Gate implements LinkProxy.Direction {
-private boolean held;
+    /** Holds back data, but neither a new connection nor the end of an idle one. */
+    private static class Gate implements LinkProxy.Direction {
+        private boolean held;
 
         @Override
-public boolean isOpen() { return true; }
+        public boolean isOpen() {
+            return true;
+        }
 
-@Override
-public boolean passes(ByteBuffer bytes) throws IOException { pass(); return true; }
+        @Override
+        public boolean passes(ByteBuffer bytes) throws IOException {
+            pass();
+            return true;
+        }
 
-synchronized void hold() {
+        synchronized void hold() {
             held = true;
         }
 

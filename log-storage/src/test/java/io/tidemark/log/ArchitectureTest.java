@@ -7,12 +7,15 @@ import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nam
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
-import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.watchdog.StructureRules;
+import io.tidemark.watchdog.StructureRules.Limit;
+import io.tidemark.watchdog.StructureRules.MainClasses;
 import java.nio.file.Files;
 import java.util.Calendar;
 import java.util.Date;
@@ -22,7 +25,7 @@ import java.util.UUID;
 import org.agrona.concurrent.SystemNanoClock;
 
 /** Checks the module's dependencies, its pure packages, and the calls reserved for the I/O layer. */
-@AnalyzeClasses(packages = "io.tidemark.log", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(locations = MainClasses.class, importOptions = MainClasses.class)
 @ArchTag("slow")
 class ArchitectureTest {
     private static final String RETENTION_DECISIONS =
@@ -165,4 +168,17 @@ class ArchitectureTest {
             .accessField(System.class, "err")
             .orShould()
             .callMethod(System.class, "exit", int.class);
+
+    @ArchTest
+    static void shouldKeepTheStructureRules(JavaClasses classes) {
+        StructureRules.check(
+                classes,
+                Limit.PACKAGE_SIZE.exempt("log", 73, "released API cannot move"),
+                Limit.PACKAGE_SIZE.exempt(
+                        "log.archive.upload", 34, "the steps of one protocol share package-private state"),
+                Limit.PACKAGE_SIZE.exempt("log.checkpoint", 32, "a flat list with one class for each small file"),
+                Limit.PACKAGE_SIZE.exempt("log.segment", 35, "mappings and their leases must stay package-private"),
+                Limit.PACKAGE_SIZE.exempt("log.store", 35, "the parts of one data directory are package-private"),
+                Limit.MUTABLE_FIELDS.exempt("log.RecordCursor", 17, "a part would add a load to each record"));
+    }
 }

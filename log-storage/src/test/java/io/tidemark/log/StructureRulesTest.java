@@ -1,14 +1,25 @@
 package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.watchdog.StructureRules;
+import io.tidemark.watchdog.StructureRules.Exemption;
+import io.tidemark.watchdog.StructureRules.Limit;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Each rule finds a violation in three sample classes, and accepts them at the limit. */
+/** Measures three sample classes, of which one has a field with too many writers. */
 class StructureRulesTest {
     private static final String SHARED = SampleShared.class.getName();
     private static final String FIRST = SampleFirstWriter.class.getName();
@@ -19,30 +30,57 @@ class StructureRulesTest {
 
     @Test
     void shouldFindCycleThroughNestedClass() {
-        assertEquals(
-                List.of("a cycle has 2 classes: " + List.of(FIRST, SHARED)), StructureRules.cyclesAbove(SAMPLES, 1));
-        assertEquals(List.of(), StructureRules.cyclesAbove(SAMPLES, 2));
+        assertEquals(Map.of(FIRST, Set.of(FIRST, SHARED)), Limit.CYCLE.measure(SAMPLES));
     }
 
     @Test
     void shouldCountOnlyMutableInstanceFieldsOfTheClassItself() {
         assertEquals(
-                List.of(SHARED + " has 2 mutable fields: [oneWriter, twoWriters]"),
-                StructureRules.mutableFieldsAbove(SAMPLES, 1));
-        assertEquals(List.of(), StructureRules.mutableFieldsAbove(SAMPLES, 2));
+                Set.of("oneWriter", "twoWriters"),
+                Limit.MUTABLE_FIELDS.measure(SAMPLES).get(SHARED));
     }
 
     @Test
-    void shouldFindFieldWithTwoOtherWriters() {
-        assertEquals(
-                List.of(SHARED + ".twoWriters is assigned by " + List.of(FIRST, SECOND)),
-                StructureRules.fieldsAssignedBySeveralOthers(SAMPLES));
+    void shouldFindTheOtherWritersOfAField() {
+        assertEquals(Set.of(FIRST), Limit.OTHER_WRITERS.measure(SAMPLES).get(SHARED + ".oneWriter"));
+        assertEquals(Set.of(FIRST, SECOND), Limit.OTHER_WRITERS.measure(SAMPLES).get(SHARED + ".twoWriters"));
     }
 
     @Test
     void shouldCountTopLevelClassesOfPackage() {
-        assertEquals(List.of("io.tidemark.log has 3 classes"), StructureRules.packagesAbove(SAMPLES, 2));
-        assertEquals(List.of(), StructureRules.packagesAbove(SAMPLES, 3));
+        assertEquals(
+                3, Limit.PACKAGE_SIZE.measure(SAMPLES).get("io.tidemark.log").size());
+    }
+
+    @Test
+    void shouldAcceptOnlyExemptionsThatAreNeededAndSuffice() {
+        final Exemption fitting = Limit.OTHER_WRITERS.exempt("log.SampleShared.twoWriters", 2, "a sample");
+        final Exemption exceeded = Limit.OTHER_WRITERS.exempt("log.SampleShared.twoWriters", 1, "a sample");
+        final Exemption needless = Limit.OTHER_WRITERS.exempt("log.SampleShared.oneWriter", 2, "a sample");
+        StructureRules.check(SAMPLES, fitting);
+        assertThrows(AssertionError.class, () -> StructureRules.check(SAMPLES));
+        assertThrows(AssertionError.class, () -> StructureRules.check(SAMPLES, exceeded));
+        assertThrows(AssertionError.class, () -> StructureRules.check(SAMPLES, fitting, needless));
+    }
+
+    @Test
+    void shouldBeAppliedByOneTestOfEachLibrary() throws IOException {
+        final List<String> libraries = Pattern.compile("<module>(?!testing/|examples|jmh|extras/bom|extras/tools)(.*)<")
+                .matcher(Files.readString(Path.of("../pom.xml")))
+                .results()
+                .map(module -> module.group(1))
+                .toList();
+        assertTrue(libraries.contains("replication"));
+        for (final String library : libraries) {
+            int checks = 0;
+            try (Stream<Path> files = Files.walk(Path.of("..", library, "src/test/java"))) {
+                for (final Path test : files.filter(file -> file.toString().endsWith("ArchitectureTest.java"))
+                        .toList()) {
+                    checks += Files.readString(test).contains("StructureRules.check(") ? 1 : 0;
+                }
+            }
+            assertEquals(1, checks, library);
+        }
     }
 }
 

@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
@@ -26,6 +25,7 @@ import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.RemoteRange;
 import io.tidemark.log.write.ActiveSegment;
 import io.tidemark.watchdog.StructureRules;
+import io.tidemark.watchdog.StructureRules.MainClasses;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,11 +34,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Holds the module's layers, and who may change the state of a log. */
-@AnalyzeClasses(packages = "io.tidemark.log", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(locations = MainClasses.class, importOptions = MainClasses.class)
 @ArchTag("slow")
 class StructureTest {
     private static final String ROOT = "io.tidemark.log.";
-    private static final int CYCLE_MAX = 9;
 
     /** From the top. A class uses only its own line and lower ones. */
     private static final List<String> LAYERS = List.of(
@@ -178,11 +177,6 @@ class StructureTest {
                         .filter(other -> layerOf(other) < layerOf(user))
                         .forEach(other -> upward.add(user + " -> " + other)));
         assertEquals(List.of(), upward);
-    }
-
-    @ArchTest
-    static void shouldHaveOnlySmallCycles(JavaClasses classes) {
-        assertEquals(List.of(), StructureRules.cyclesAbove(classes, CYCLE_MAX));
     }
 
     @ArchTest

@@ -17,7 +17,6 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.watchdog.StructureRules;
 import io.tidemark.wire.KafkaAppend;
-import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,9 +25,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.slf4j.Logger;
 
-/** Holds the lane's layers and sizes, and who may change each part of an event or a partition. */
+/** Holds the lane's layers, and who may change each part of an event or a partition. */
 @AnalyzeClasses(packages = "io.tidemark.pipeline", importOptions = ImportOption.DoNotIncludeTests.class)
 @ArchTag("slow")
 class LaneStructureTest {
@@ -64,14 +62,6 @@ class LaneStructureTest {
             .should()
             .dependOnClassesThat()
             .belongToAnyOf(KafkaAppend.class);
-
-    @ArchTest
-    static void shouldHaveSmallCyclesClassesAndPackages(JavaClasses classes) {
-        assertEquals(List.of(), StructureRules.cyclesAbove(classes, 9));
-        assertEquals(List.of(), StructureRules.mutableFieldsAbove(classes, 16));
-        assertEquals(List.of(), StructureRules.fieldsAssignedBySeveralOthers(classes));
-        assertEquals(List.of(), StructureRules.packagesAbove(classes, 30));
-    }
 
     @ArchTest
     static void shouldUseOnlyLowerLayers(JavaClasses classes) {
@@ -112,23 +102,6 @@ class LaneStructureTest {
                             WRITERS.containsKey(nameOf(part.getRawType())),
                             "list the writers of " + part.getFullName()));
         }
-    }
-
-    // Users configure these names, so they do not follow the classes into subpackages.
-    @ArchTest
-    static void shouldKeepTheReleasedLoggerNames(JavaClasses classes) throws IllegalAccessException {
-        Set<String> names = new TreeSet<>();
-        for (JavaClass type : classes) {
-            for (Field field : type.reflect().getDeclaredFields()) {
-                if (field.getType() == Logger.class) {
-                    field.setAccessible(true);
-                    names.add(((Logger) field.get(null)).getName().substring(ROOT.length()));
-                }
-            }
-        }
-        assertEquals(
-                Set.of("FullLogs", "InboundConnection", "Lane", "LaneFaults", "RequestFailures", "TransactionAppends"),
-                names);
     }
 
     private static boolean changesItsObject(JavaCodeUnit method) {

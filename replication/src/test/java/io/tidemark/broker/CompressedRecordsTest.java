@@ -1,6 +1,5 @@
 package io.tidemark.broker;
 
-import io.tidemark.coordination.fixture.Processes;
 import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -12,6 +11,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Compression;
 import io.tidemark.log.RecordBatch;
@@ -199,8 +199,9 @@ class CompressedRecordsTest {
         String classPath = Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !entry.contains("zstd"))
                 .collect(Collectors.joining(File.pathSeparator));
-        Process process = Processes.java(List.of("-cp",
-                        classPath), WithoutCodecsMain.class.getName(),
+        Process process = Processes.java(
+                        List.of("-cp", classPath),
+                        WithoutCodecsMain.class.getName(),
                         root.resolve("other").toString())
                 .redirectErrorStream(true)
                 .start();

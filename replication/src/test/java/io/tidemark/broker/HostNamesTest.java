@@ -1,6 +1,5 @@
 package io.tidemark.broker;
 
-import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +11,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.Secret;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.security.ScramCredentialsFile;
 import io.tidemark.security.SecurityConfig;
 import java.io.IOException;
@@ -37,10 +37,14 @@ class HostNamesTest {
     @Test
     void shouldFindTheUsableAddressOfEachName(@TempDir Path directory) throws Exception {
         Path log = directory.resolve("output");
-        Process child = Processes.java(List.of("-XX:TieredStopAtLevel=1",
-                        "-Xmx512m",
-                        "-Djdk.net.hosts.file=" + Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost"),
-                        "-Dsun.net.inetaddr.ttl=0"), Scenarios.class.getName(),
+        Process child = Processes.java(
+                        List.of(
+                                "-XX:TieredStopAtLevel=1",
+                                "-Xmx512m",
+                                "-Djdk.net.hosts.file="
+                                        + Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost"),
+                                "-Dsun.net.inetaddr.ttl=0"),
+                        Scenarios.class.getName(),
                         directory.toString(),
                         Integer.toString(FreePorts.next()))
                 .redirectErrorStream(true)

@@ -1,6 +1,5 @@
 package io.tidemark.broker;
 
-import io.tidemark.coordination.fixture.Processes;
 import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
@@ -9,6 +8,7 @@ import io.tidemark.client.ConsumerGroupDescription;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
 import io.tidemark.client.RecordPosition;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.watchdog.Sampled;
 import io.tidemark.watchdog.TestSeed;
 import io.tidemark.wire.GroupsTopic;
@@ -90,9 +90,9 @@ class ListenerFailoverTest {
 
     /** Two of three workers handle batches. */
     private Process startWorker(String addresses, boolean isTransactional) throws IOException {
-        return Processes.java(List.of("-Xmx128m",
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC"), ListenerWorkerMain.class.getName(),
+        return Processes.java(
+                        List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"),
+                        ListenerWorkerMain.class.getName(),
                         addresses,
                         Boolean.toString(isTransactional),
                         started++ % 3 == 1 ? "1" : "20")

@@ -1,6 +1,5 @@
 package io.tidemark.broker;
 
-import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.migration.DirectoryInventory;
 import io.tidemark.migration.MetadataRebuild;
 import io.tidemark.migration.MetadataStore;
@@ -51,8 +51,8 @@ class LocalMetadataTest {
     @Tag("slow")
     void shouldKeepTopicsWhenTheProcessIsKilled() throws Exception {
         Path data = root.resolve("my data");
-        Process process = Processes.java(List.of("-XX:TieredStopAtLevel=1"), SmallBrokerMain.class.getName(),
-                        data.toString())
+        Process process = Processes.java(
+                        List.of("-XX:TieredStopAtLevel=1"), SmallBrokerMain.class.getName(), data.toString())
                 .redirectErrorStream(true)
                 .start();
         try {

@@ -1,6 +1,5 @@
 package io.tidemark.broker;
 
-import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,6 +8,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.DeliveryTimeoutException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.coordination.fixture.Processes;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -43,10 +43,13 @@ class OverloadTest {
     private final Set<String> other = ConcurrentHashMap.newKeySet();
 
     private static Process start(Path directory) throws IOException {
-        return Processes.java(List.of("-Xmx64m",
-                        "-XX:MaxDirectMemorySize=64m",
-                        "-XX:+UseSerialGC",
-                        "-XX:+ExitOnOutOfMemoryError"), SmallBrokerMain.class.getName(),
+        return Processes.java(
+                        List.of(
+                                "-Xmx64m",
+                                "-XX:MaxDirectMemorySize=64m",
+                                "-XX:+UseSerialGC",
+                                "-XX:+ExitOnOutOfMemoryError"),
+                        SmallBrokerMain.class.getName(),
                         directory.toString())
                 .redirectErrorStream(true)
                 .start();

@@ -3,17 +3,19 @@ package io.tidemark.coordination.etcd;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
-import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tidemark.watchdog.StructureRules;
+import io.tidemark.watchdog.StructureRules.MainClasses;
 import java.nio.file.Files;
 import java.util.Random;
 import java.util.UUID;
 
 /** Dependency rules of this module. */
-@AnalyzeClasses(packages = "io.tidemark.coordination.etcd", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(locations = MainClasses.class, importOptions = MainClasses.class)
 @ArchTag("slow")
 final class ArchitectureTest {
     @ArchTest
@@ -72,4 +74,9 @@ final class ArchitectureTest {
             classes().that().arePublic().and().areTopLevelClasses().should().haveSimpleName("EtcdCoordinationProvider");
 
     private ArchitectureTest() {}
+
+    @ArchTest
+    static void shouldKeepTheStructureRules(JavaClasses classes) {
+        StructureRules.check(classes);
+    }
 }

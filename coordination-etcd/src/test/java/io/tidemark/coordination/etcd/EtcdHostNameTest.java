@@ -1,7 +1,5 @@
 package io.tidemark.coordination.etcd;
 
-import java.util.List;
-import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.coordination.Await;
@@ -10,8 +8,10 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.fixture.Processes;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,8 +28,9 @@ class EtcdHostNameTest {
         Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost app_etcd_1\n");
         Path log = directory.resolve("reader.log");
         try (EtcdServer server = EtcdServer.start(directory)) {
-            Process reader = Processes.java(List.of("-XX:TieredStopAtLevel=1",
-                            "-Djdk.net.hosts.file=" + hosts), Reader.class.getName(),
+            Process reader = Processes.java(
+                            List.of("-XX:TieredStopAtLevel=1", "-Djdk.net.hosts.file=" + hosts),
+                            Reader.class.getName(),
                             "etcd://unknown_host,app_etcd_1:" + server.port() + "/test")
                     .redirectErrorStream(true)
                     .redirectOutput(log.toFile())

@@ -3,16 +3,19 @@ package io.tidemark.coordination.zk;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
-import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tidemark.watchdog.StructureRules;
+import io.tidemark.watchdog.StructureRules.Limit;
+import io.tidemark.watchdog.StructureRules.MainClasses;
 import java.nio.file.Files;
 import java.util.Random;
 
 /** Dependency rules of this module. */
-@AnalyzeClasses(packages = "io.tidemark.coordination.zk", importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(locations = MainClasses.class, importOptions = MainClasses.class)
 @ArchTag("slow")
 final class ArchitectureTest {
     @ArchTest
@@ -72,4 +75,12 @@ final class ArchitectureTest {
             classes().that().arePublic().and().areTopLevelClasses().should().haveSimpleNameEndingWith("Provider");
 
     private ArchitectureTest() {}
+
+    @ArchTest
+    static void shouldKeepTheStructureRules(JavaClasses classes) {
+        StructureRules.check(
+                classes,
+                Limit.PACKAGE_SIZE.exempt("coordination.zk", 33, "a split would make hidden classes public"),
+                Limit.PACKAGE_SIZE.exempt("coordination.zk.embedded", 37, "a split would make hidden classes public"));
+    }
 }

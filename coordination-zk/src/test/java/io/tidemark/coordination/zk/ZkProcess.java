@@ -1,9 +1,9 @@
 package io.tidemark.coordination.zk;
 
-import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.ServiceMember;
 import io.tidemark.coordination.TestIdentity;
+import io.tidemark.coordination.fixture.Processes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -148,8 +148,8 @@ final class ZkProcess extends ServiceMember {
                 "-Xshare:auto",
                 "-Dlogback.configurationFile=" + log));
         options.addAll(jvmOptions);
-String main = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
-launch(Processes.java(options, main, file.toString()).command(), directory.resolve("server.log"));
+        String main = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
+        launch(Processes.java(options, main, file.toString()).command(), directory.resolve("server.log"));
     }
 
     @Override

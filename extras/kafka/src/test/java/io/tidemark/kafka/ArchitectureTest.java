@@ -62,23 +62,8 @@ class ArchitectureTest {
     }
 
     @Test
-    void shouldHaveOnlySmallCycles() {
-        assertEquals(List.of(), StructureRules.cyclesAbove(MAIN, 9));
-    }
-
-    @Test
-    void shouldHaveFewMutableFieldsPerClass() {
-        assertEquals(List.of(), StructureRules.mutableFieldsAbove(MAIN, 16));
-    }
-
-    @Test
-    void shouldHaveNoFieldThatSeveralOtherClassesAssign() {
-        assertEquals(List.of(), StructureRules.fieldsAssignedBySeveralOthers(MAIN));
-    }
-
-    @Test
-    void shouldHaveSmallPackages() {
-        assertEquals(List.of(), StructureRules.packagesAbove(MAIN, 30));
+    void shouldKeepTheStructureRules() {
+        StructureRules.check(MAIN);
     }
 
     @Test

@@ -81,9 +81,11 @@ final class HostContext {
     }
 
     /** Gives the reason for a wait within the present phase. */
-void setObstacle(String reason) { obstacle = reason; }
+    void setObstacle(String reason) {
+        obstacle = reason;
+    }
 
-void enter(MachineStatus.State next, @Nullable String reason) {
+    void enter(MachineStatus.State next, @Nullable String reason) {
         obstacle = reason;
         phase = next;
     }

@@ -4,6 +4,8 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.tidemark.watchdog.StructureRules;
+import io.tidemark.watchdog.StructureRules.Limit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -42,5 +44,11 @@ class ArchitectureTest {
                 .haveNameMatching("java\\.(lang\\.(Thread|System)|time\\..*|net\\..*|nio\\.file\\..*|security\\..*"
                         + "|util\\.(Random|Hash.*|concurrent\\..*))|org\\.slf4j\\..*|io\\.tidemark\\.client\\..*")
                 .check(MAIN);
+    }
+
+    @Test
+    void shouldKeepTheStructureRules() {
+        StructureRules.check(
+                MAIN, Limit.PACKAGE_SIZE.exempt("statemachine", 33, "a split would make hidden classes public"));
     }
 }

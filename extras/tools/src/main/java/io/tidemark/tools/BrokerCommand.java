@@ -1,10 +1,10 @@
 package io.tidemark.tools;
 
-import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerListener;
 import io.tidemark.broker.BrokerState;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.text.ConfigKeys;
 import io.tidemark.text.Spelling;
 import io.tidemark.tools.cli.SecurityOptions;

@@ -13,6 +13,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.log.io.internal.LockFile;
 import io.tidemark.log.memory.Buffers;
@@ -45,8 +46,8 @@ final class ArchitectureTest {
             .that()
             .resideInAPackage(SYSTEM)
             .should()
-            .onlyDependOnClassesThat(
-                    resideInAnyPackage("java..", "org.jspecify..", SYSTEM).or(equivalentTo(DurableFiles.class)));
+            .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.jspecify..", SYSTEM)
+                    .or(belongToAnyOf(DurableFiles.class, Processes.class)));
 
     // Tools use the public API and the metadata classes, not broker internals.
     @ArchTest

@@ -1,6 +1,5 @@
 package io.tidemark.tools;
 
-import io.tidemark.coordination.fixture.Processes;
 import static io.tidemark.watchdog.TestDeadline.DEADLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -24,6 +23,7 @@ import io.tidemark.client.Topic;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.coordination.Await;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.system.Terminal;
 import java.io.IOException;
@@ -95,7 +95,8 @@ final class GroupCommandsTest {
 
     @Test
     void shouldWarnThatAPipeCanHoldCommittedRecords() throws IOException, InterruptedException {
-        List<String> command = Processes.java(List.of("-XX:TieredStopAtLevel=1"), Tidemark.class.getName()).command();
+        List<String> command = Processes.java(List.of("-XX:TieredStopAtLevel=1"), Tidemark.class.getName())
+                .command();
         command.addAll(List.of(arguments("consume --topic jobs --group g --timeout 0.1")));
         Process piped = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(piped.getInputStream().readAllBytes(), UTF_8);

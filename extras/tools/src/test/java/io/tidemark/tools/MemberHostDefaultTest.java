@@ -1,6 +1,5 @@
 package io.tidemark.tools;
 
-import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +8,7 @@ import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerStartException;
 import io.tidemark.coordination.FreePorts;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
@@ -79,13 +79,18 @@ class MemberHostDefaultTest {
     }
 
     private ChildProcess start(int id, String names, String... options) throws IOException {
-        List<String> command = Processes.java(List.of("-Xmx128m",
-                "-XX:TieredStopAtLevel=1",
-                "-Djdk.net.hosts.file="
-                        + Files.writeString(root.resolve(id + ".hosts"), "127.0.0.1 localhost\n" + names)), Tidemark.class.getName(),
-                "broker",
-                "--id=" + id,
-                "--data=" + root.resolve("data-" + id)).command();
+        List<String> command = Processes.java(
+                        List.of(
+                                "-Xmx128m",
+                                "-XX:TieredStopAtLevel=1",
+                                "-Djdk.net.hosts.file="
+                                        + Files.writeString(
+                                                root.resolve(id + ".hosts"), "127.0.0.1 localhost\n" + names)),
+                        Tidemark.class.getName(),
+                        "broker",
+                        "--id=" + id,
+                        "--data=" + root.resolve("data-" + id))
+                .command();
         command.addAll(List.of(options));
         return ChildProcess.start(new ChildProcess.Program("broker " + id, command, root.resolve(id + ".log")));
     }

@@ -1,10 +1,10 @@
 package io.tidemark.tools;
 
-import io.tidemark.coordination.fixture.Processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Compression;
 import io.tidemark.log.Log;
@@ -47,8 +47,9 @@ class MissingCodecTest {
     }
 
     private void assertOnlyFinding(String text, String... options) throws IOException, InterruptedException {
-        ProcessBuilder java = Processes.java(List.of(options), "io.tidemark.tools.Tidemark", "log", "verify", root.toString());
-Process process = java.redirectErrorStream(true).start();
+        ProcessBuilder java =
+                Processes.java(List.of(options), "io.tidemark.tools.Tidemark", "log", "verify", root.toString());
+        Process process = java.redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertEquals(1, process.waitFor(), output);
         List<String> findings =

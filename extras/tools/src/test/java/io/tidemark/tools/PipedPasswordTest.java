@@ -1,11 +1,10 @@
 package io.tidemark.tools;
 
-import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.coordination.fixture.Processes;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,7 +31,8 @@ class PipedPasswordTest {
     }
 
     private static Process start(String... args) throws Exception {
-        List<String> command = Processes.java(List.of(), "io.tidemark.tools.Tidemark").command();
+        List<String> command =
+                Processes.java(List.of(), "io.tidemark.tools.Tidemark").command();
         command.addAll(List.of(args));
         return new ProcessBuilder(command).redirectErrorStream(true).start();
     }

@@ -1,6 +1,5 @@
 package io.tidemark.jmh.cluster;
 
-import io.tidemark.coordination.fixture.Ports;
 import io.aeron.CommonContext;
 import io.aeron.archive.Archive;
 import io.aeron.archive.ArchiveThreadingMode;
@@ -11,11 +10,11 @@ import io.aeron.cluster.client.AeronCluster;
 import io.aeron.cluster.service.ClusteredServiceContainer;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
+import io.tidemark.coordination.fixture.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -55,7 +54,8 @@ final class AeronNodes implements RunningCluster {
 
     AeronNodes(Path directory) throws IOException {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> IoUtil.delete(new File(sharedMemory), true)));
-        List<String> endpoints = IntStream.generate(Ports::findFree).limit((long) Startup.NODES * PORTS_PER_NODE)
+        List<String> endpoints = IntStream.generate(Ports::findFree)
+                .limit((long) Startup.NODES * PORTS_PER_NODE)
                 .mapToObj(port -> Startup.HOST + ":" + port)
                 .toList();
         String members = IntStream.range(0, Startup.NODES)

@@ -1,7 +1,5 @@
 package io.tidemark.jmh.cluster;
 
-import java.util.stream.IntStream;
-import io.tidemark.coordination.fixture.Ports;
 import com.alipay.remoting.rpc.RpcServer;
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.Node;
@@ -17,6 +15,7 @@ import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
 import com.alipay.sofa.jraft.util.RpcFactoryHelper;
+import io.tidemark.coordination.fixture.Ports;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

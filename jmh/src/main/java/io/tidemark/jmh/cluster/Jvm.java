@@ -2,8 +2,6 @@ package io.tidemark.jmh.cluster;
 
 import io.tidemark.coordination.fixture.Processes;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +21,6 @@ public final class Jvm {
     public static ProcessBuilder command(
             String classPath, boolean hasFlag, Path directory, Class<?> main, List<String> arguments) {
         List<String> options = new ArrayList<>(List.of(
-                
                 "-Xms1g",
                 "-Xmx1g",
                 "-XX:+UseG1GC",
@@ -39,7 +36,7 @@ public final class Jvm {
             options.add("--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED");
         }
         return Processes.java(options, main.getName(), arguments.toArray(String[]::new));
-}
+    }
 
     /** Starts a node, which must call {@link #haltWithParent}. */
     static Process startNode(Path directory, Class<?> main, String... arguments) throws IOException {
@@ -53,8 +50,8 @@ public final class Jvm {
     static void haltWithParent() {
         new Thread(() -> {
                     Processes.awaitParentExit(System.in);
-Runtime.getRuntime().halt(0);
-})
+                    Runtime.getRuntime().halt(0);
+                })
                 .start();
     }
 

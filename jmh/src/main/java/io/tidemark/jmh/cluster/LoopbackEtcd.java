@@ -22,7 +22,7 @@ public record LoopbackEtcd(Process process, String uri) {
                 "--initial-cluster=default=" + peer);
         try {
             Process process = Processes.start(builder, directory.resolve("etcd.log"));
-return new LoopbackEtcd(process, "etcd://" + Startup.HOST + ":" + port + "/bench");
+            return new LoopbackEtcd(process, "etcd://" + Startup.HOST + ":" + port + "/bench");
         } catch (IOException failed) {
             throw new UncheckedIOException("etcd cannot be started; install Debian's etcd-server", failed);
         }

@@ -1,6 +1,5 @@
 package io.tidemark.jmh.cluster;
 
-import java.util.stream.IntStream;
 import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import java.nio.file.Path;

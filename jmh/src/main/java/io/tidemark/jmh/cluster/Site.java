@@ -22,7 +22,6 @@ final class Site {
 
     Site(Path directory) {
         this.directory = directory;
-        
     }
 
     Path directory() {

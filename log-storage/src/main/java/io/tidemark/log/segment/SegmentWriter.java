@@ -78,8 +78,8 @@ public final class SegmentWriter {
     private static final int WRITTEN_MIN = PAGE;
     /** Minimum length written without a copy or preallocation. Shorter writes into a hole cost more than both. */
     private static final int LARGE_MIN = 32 * 1024;
-    
-/** Bytes of zeros per write. The kernel caches an aligned write as one unit, which an fsync writes whole. */
+
+    /** Bytes of zeros per write. The kernel caches an aligned write as one unit, which an fsync writes whole. */
     private static final int STEP = 64 * 1024;
     /** The step for a writer that is faster than preallocation. It takes about half the CPU time per byte. */
     private static final int LARGE_STEP = 256 * 1024;
@@ -121,7 +121,7 @@ public final class SegmentWriter {
 
     private final Settings settings;
     private final IndexBuilder index;
-private final WritePattern pattern;
+    private final WritePattern pattern;
     private volatile int allocated;
     private volatile long stalls;
     /** Bytes of a rejected batch may remain between {@link #allocated} and this position. The appender's. */
@@ -428,7 +428,7 @@ private final WritePattern pattern;
         final int at = segment.size();
         return isMapped
                 && pattern.isSteady(segment.fsyncs())
-&& at >= staleEnd
+                && at >= staleEnd
                 && length < PAGE
                 && length <= Math.min(allocated, limit) - at
                 && lastOffset - segment.baseOffset() <= Integer.MAX_VALUE
@@ -472,7 +472,7 @@ private final WritePattern pattern;
             reserve(length);
         }
         pattern.record(length, isMapped, isLarge);
-if (isMapped) {
+        if (isMapped) {
             return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
         }
         final int staged = isLarge ? HEADER : length;
@@ -512,7 +512,10 @@ if (isMapped) {
     }
 
     private boolean chooseMapping(int length) {
-        return (length < WRITTEN_MIN || settings.storesAllSizes()) && canStore && !settings.isGathering() && pattern.countMappable(segment.fsyncs());
+        return (length < WRITTEN_MIN || settings.storesAllSizes())
+                && canStore
+                && !settings.isGathering()
+                && pattern.countMappable(segment.fsyncs());
     }
 
     private boolean storeMapped(

@@ -1,6 +1,5 @@
 package io.tidemark.log.segment;
 
-
 /**
  * The sizes and fsyncs of a segment's recent batches, from which its writer decides how to write the next ones. The
  * appender changes it. The maintenance thread and readers use only {@link #isStoring} and {@link #isFilling}.

@@ -436,8 +436,7 @@ public final class StoreMetadata {
                 mountId,
                 state.controllerEpoch(),
                 clock.checkpoint(),
-                new CopyEvidence(
-                        placedMs, copiedAt, isBrokers() || incarnation >= 0 ? -1 : stateAtOpen.boundsSince()),
+                new CopyEvidence(placedMs, copiedAt, isBrokers() || incarnation >= 0 ? -1 : stateAtOpen.boundsSince()),
                 recordsImports,
                 state.lostLogs(),
                 state.features());

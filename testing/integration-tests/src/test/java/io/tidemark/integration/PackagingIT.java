@@ -382,10 +382,12 @@ final class PackagingIT {
     @ParameterizedTest
     @CsvSource({
         "log-storage, io/tidemark/log/io/fake/FaultyFileSystem.class",
+        "coordination-api, io/tidemark/coordination/fixture/Ports.class",
         "replication, io/tidemark/security/internal/DevelopmentCa.class"
     })
     void shouldKeepFixturesOutOfTheLibraryJar(String module, String fixture) throws IOException {
-        Pattern testSupport = Pattern.compile("io/tidemark/(log/io/fake|fixture/)|DevelopmentCa|org/bouncycastle");
+        Pattern testSupport =
+                Pattern.compile("io/tidemark/(log/io/fake|(coordination/)?fixture/)|DevelopmentCa|org/bouncycastle");
         try (ZipFile library = jar(module, "");
                 ZipFile fixtures = jar(module, "-fixtures")) {
             assertNotNull(fixtures.getEntry(fixture));

@@ -3,11 +3,11 @@ package io.tidemark.kafkatests;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.cluster.ZooKeeperCommand;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.ChildProcesses;
-import io.tidemark.coordination.fixture.Ports;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Arrays;

@@ -1,6 +1,5 @@
 package io.tidemark.kafkatests;
 
-import io.tidemark.coordination.fixture.Processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +10,7 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.Producer;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.tools.system.ChildProcess;
 import java.time.Duration;
 import java.util.HashMap;

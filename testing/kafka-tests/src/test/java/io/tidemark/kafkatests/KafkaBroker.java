@@ -1,8 +1,8 @@
 package io.tidemark.kafkatests;
 
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.tools.system.ChildProcess;
-import io.tidemark.coordination.fixture.Ports;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;

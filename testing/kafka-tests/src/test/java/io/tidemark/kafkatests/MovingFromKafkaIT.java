@@ -1,12 +1,12 @@
 package io.tidemark.kafkatests;
 
-import io.tidemark.coordination.fixture.Processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.junit.TidemarkCluster;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.ChildProcesses;
@@ -207,10 +207,11 @@ class MovingFromKafkaIT {
         Files.writeString(file, guide.mirrorMakerFile());
         assertTrue(Files.exists(MIRROR_MAKER_CLIENTS), "run this test through Maven: missing=" + MIRROR_MAKER_CLIENTS);
         List<String> options = new ArrayList<>(KafkaBroker.JVM_OPTIONS);
-String classPath = MIRROR_MAKER_CLIENTS + File.pathSeparator + System.getProperty("java.class.path");
-options.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", classPath));
-List<String> line = Processes.java(options, "org.apache.kafka.connect.mirror.MirrorMaker", file.toString()).command();
-var program = new ChildProcess.Program("MirrorMaker", line, directory.resolve("mirror-maker.log"));
+        String classPath = MIRROR_MAKER_CLIENTS + File.pathSeparator + System.getProperty("java.class.path");
+        options.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", classPath));
+        List<String> line = Processes.java(options, "org.apache.kafka.connect.mirror.MirrorMaker", file.toString())
+                .command();
+        var program = new ChildProcess.Program("MirrorMaker", line, directory.resolve("mirror-maker.log"));
         return children.start(program.name(), () -> ChildProcess.start(program));
     }
 

@@ -1,10 +1,10 @@
 package io.tidemark.kafkatests;
 
-import io.tidemark.coordination.fixture.Processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tidemark.coordination.fixture.Processes;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;

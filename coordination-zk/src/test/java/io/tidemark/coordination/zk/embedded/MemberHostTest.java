@@ -1,6 +1,5 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,12 +12,12 @@ import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
+import io.tidemark.coordination.fixture.Processes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -66,11 +65,15 @@ class MemberHostTest {
 
     /** Runs {@link MemberMain}, and returns the lines that start with a prefix. */
     private List<String> findings(String prefix, String... arguments) throws IOException, InterruptedException {
-        List<String> command = Processes.java(List.of("-XX:TieredStopAtLevel=1",
-                "-Xmx512m",
-                "--add-opens=java.base/java.lang=ALL-UNNAMED",
-                // A host may set this for a server of its own.
-                "-Dzookeeper.forceSync=no"), MemberMain.class.getName()).command();
+        List<String> command = Processes.java(
+                        List.of(
+                                "-XX:TieredStopAtLevel=1",
+                                "-Xmx512m",
+                                "--add-opens=java.base/java.lang=ALL-UNNAMED",
+                                // A host may set this for a server of its own.
+                                "-Dzookeeper.forceSync=no"),
+                        MemberMain.class.getName())
+                .command();
         command.addAll(List.of(arguments));
         Ended ended = run(command);
         assertTrue(ended.code() == 0 && ended.output().lines().anyMatch("done"::equals), ended::output);

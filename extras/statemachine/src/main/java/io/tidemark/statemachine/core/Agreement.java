@@ -36,7 +36,7 @@ public final class Agreement {
 
     private final long host;
     private final Results results;
-private final VoteSchedule schedule;
+    private final VoteSchedule schedule;
 
     /** The least recently heard first. */
     private final Map<Long, Peer> peers = new LinkedHashMap<>();
@@ -56,7 +56,7 @@ private final VoteSchedule schedule;
     private boolean isAsked;
 
     private long firstVoteNs;
-private boolean hasReadOwnVote;
+    private boolean hasReadOwnVote;
     private long roundNs;
     private int unansweredRounds;
     private long awaitedEnd;
@@ -117,7 +117,7 @@ private boolean hasReadOwnVote;
     Agreement(long host, Results results) {
         this.host = host;
         this.results = results;
-this.schedule = new VoteSchedule(results);
+        this.schedule = new VoteSchedule(results);
     }
 
     /** Makes every verdict last until its cause is gone, and keeps a contradicted host from outvoting another. */
@@ -347,12 +347,12 @@ this.schedule = new VoteSchedule(results);
             endRound(nowNs);
         }
         if (!schedule.hasVoted()) {
-firstVoteNs = nowNs;
-roundNs = nowNs;
-}
-final Results.Interval interval = schedule.poll(nowNs, hasVoteDue());
-return interval == null ? null : vote(interval, flags);
-}
+            firstVoteNs = nowNs;
+            roundNs = nowNs;
+        }
+        final Results.Interval interval = schedule.poll(nowNs, hasVoteDue());
+        return interval == null ? null : vote(interval, flags);
+    }
 
     private void endRound(long nowNs) {
         hasReadOwnVote = false;

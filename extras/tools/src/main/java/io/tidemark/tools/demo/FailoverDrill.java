@@ -2,12 +2,12 @@ package io.tidemark.tools.demo;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
-import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.system.Terminal;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,13 +2,13 @@ package io.tidemark.tools.soak;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.MemoryDisk;
-import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.system.Programs;
 import io.tidemark.tools.system.ResourceUsage;
 import io.tidemark.tools.system.Shutdown;

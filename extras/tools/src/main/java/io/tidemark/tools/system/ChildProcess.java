@@ -1,7 +1,6 @@
 package io.tidemark.tools.system;
 
 import io.tidemark.coordination.fixture.Processes;
-import java.io.File;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
@@ -12,8 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 
 /**
  * A child JVM or external program whose output goes to a file. {@link Processes} says how it ends with its parent.
@@ -54,10 +51,11 @@ public final class ChildProcess {
     /** Starts a child JVM. */
     public static ChildProcess start(Command command) {
         List<String> options = new ArrayList<>();
-        
+
         String classes = System.getProperty(CLASSES);
         if (classes != null) {
-            options.addAll(List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:cds*=off", "-D" + CLASSES + "=" + classes));
+            options.addAll(
+                    List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:cds*=off", "-D" + CLASSES + "=" + classes));
         }
         // A limit on the JIT compiler saves the most CPU in short-lived children. The export selects Agrona's buffers.
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
@@ -65,20 +63,22 @@ public final class ChildProcess {
                 .forEach(options::add);
         options.addAll(command.jvmOptions());
         String[] arguments = command.arguments().toArray(String[]::new);
-return start(command.name(), Processes.java(options, command.mainClass().getName(), arguments), command.output());
-}
+        return start(
+                command.name(), Processes.java(options, command.mainClass().getName(), arguments), command.output());
+    }
 
-/** Starts an external program under the wrapper shell. Windows has none, so there it survives a killed parent. */
+    /** Starts an external program under the wrapper shell. Windows has none, so there it survives a killed parent. */
     public static ChildProcess start(Program program) {
-        ProcessBuilder line = Machine.isWindows() ? new ProcessBuilder(program.line()) : Processes.guarded(program.line());
-return start(program.name(), line, program.output());
+        ProcessBuilder line =
+                Machine.isWindows() ? new ProcessBuilder(program.line()) : Processes.guarded(program.line());
+        return start(program.name(), line, program.output());
     }
 
     private static ChildProcess start(String name, ProcessBuilder line, Path output) {
         try {
             long outputStart = Files.exists(output) ? Files.size(output) : 0;
             return new ChildProcess(name, Processes.start(line, output), output, outputStart);
-} catch (IOException e) {
+        } catch (IOException e) {
             throw new CommandFailure("cannot start " + name + ": " + e.getMessage(), e);
         }
     }

@@ -1,6 +1,5 @@
 package io.tidemark.tools.compat;
 
-import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -12,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaMember;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.client.Client;
+import io.tidemark.coordination.fixture.Processes;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Executable;
@@ -66,9 +66,12 @@ class OldDependenciesTest {
     @Tag("long")
     void shouldRunAndRestartAClusterWithoutJvmFlags(@TempDir Path directory) throws Exception {
         Path output = directory.resolve("output.txt");
-        ProcessBuilder builder = Processes.java(List.of("-XX:TieredStopAtLevel=1",
-                "-cp",
-                classPath().stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator))), Host.class.getName(),
+        ProcessBuilder builder = Processes.java(
+                List.of(
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        classPath().stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator))),
+                Host.class.getName(),
                 directory.toString());
         builder.environment().keySet().removeAll(Set.of("JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS"));
         Process host = builder.redirectErrorStream(true)

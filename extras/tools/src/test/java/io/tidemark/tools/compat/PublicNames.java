@@ -3,6 +3,9 @@ package io.tidemark.tools.compat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
@@ -18,11 +21,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
 
 /** Collects the names that scripts, configuration files, dashboards and peers depend on. */
 final class PublicNames {
@@ -34,6 +39,7 @@ final class PublicNames {
     static Set<String> collect(Path directory) throws IOException {
         Set<String> names = new TreeSet<>();
         addCommand(names, "");
+        addLoggers(names);
         CoordinationSecurity.SETTINGS.forEach(key -> names.add("security-key " + key));
         BrokerConfig.keys().forEach(key -> names.add("broker-key " + key));
         clientKeys().forEach(key -> names.add("client-key " + key));
@@ -66,6 +72,28 @@ final class PublicNames {
             }
         }
         return names;
+    }
+
+    private static void addLoggers(Set<String> names) {
+        JavaClasses classes = new ClassFileImporter()
+                .withImportOption(
+                        ClassFiles.mentioning(List.of("getLogger"), "/shaded/", "/test-classes/", "-tests.jar"))
+                .importPackages("io.tidemark");
+        classes.stream()
+                .flatMap(type -> type.getFields().stream())
+                .filter(field -> field.getModifiers().contains(JavaModifier.STATIC)
+                        && field.getRawType().getSimpleName().equals("Logger"))
+                .forEach(field -> names.add("logger " + loggerName(field.reflect())));
+    }
+
+    private static String loggerName(Field field) {
+        try {
+            field.setAccessible(true);
+            Object logger = field.get(null);
+            return logger instanceof System.Logger system ? system.getName() : ((Logger) logger).getName();
+        } catch (IllegalAccessException e) {
+            throw new LinkageError("cannot read " + field, e);
+        }
     }
 
     private static Set<?> clientKeys() {

@@ -1,8 +1,8 @@
 package io.tidemark.tools.memory;
 
-import io.tidemark.coordination.fixture.Processes;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.tools.system.ResourceUsage;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;

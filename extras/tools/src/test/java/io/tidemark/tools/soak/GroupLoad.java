@@ -1,6 +1,5 @@
 package io.tidemark.tools.soak;
 
-import io.tidemark.coordination.fixture.Processes;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.Client;
@@ -8,6 +7,7 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.Producer;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.log.TopicPartition;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -117,11 +117,11 @@ class NetworkTest {
         Runnable oneWay = network.cutOneWay(1, 2);
         both.run();
 
-        assertFalse(network.link(1, 2).toTarget().getAsBoolean());
-        assertFalse(network.link(2, 1).toClient().getAsBoolean());
-        assertTrue(network.link(2, 1).toTarget().getAsBoolean());
+        assertFalse(network.link(1, 2).toTarget().isOpen());
+        assertFalse(network.link(2, 1).toClient().isOpen());
+        assertTrue(network.link(2, 1).toTarget().isOpen());
         oneWay.run();
-        assertTrue(network.link(1, 2).toTarget().getAsBoolean());
+        assertTrue(network.link(1, 2).toTarget().isOpen());
     }
 
     @Test

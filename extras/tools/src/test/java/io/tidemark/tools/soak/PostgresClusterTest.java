@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
+import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.tools.CommandRun;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.Machine;
-import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.system.TemporaryChange;
 import io.tidemark.watchdog.OptionalProgram;
 import io.tidemark.watchdog.TestDeadline;
