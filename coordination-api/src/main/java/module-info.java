@@ -7,7 +7,8 @@ module io.tidemark.coordination {
     exports io.tidemark.coordination;
     exports io.tidemark.coordination.local;
     exports io.tidemark.coordination.spi;
-    // Not API. Tidemark's other jars use it, also from the class path.
+    // Not API. Tidemark's other jars use these, also from the class path.
+    exports io.tidemark.coordination.internal;
     exports io.tidemark.coordination.thread;
 
     uses io.tidemark.coordination.CoordinationProvider;

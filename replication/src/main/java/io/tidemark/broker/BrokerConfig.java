@@ -1,7 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.coordination.CoordinationSecurity;
-import io.tidemark.coordination.spi.UriLogin;
+import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.security.SecurityConfig;

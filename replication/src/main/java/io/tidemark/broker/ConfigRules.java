@@ -2,7 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
-import io.tidemark.coordination.spi.UriLogin;
+import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.text.Spelling;

@@ -3,7 +3,7 @@ package io.tidemark.broker;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationSecurity;
-import io.tidemark.coordination.spi.UriLogin;
+import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.move.LiveMove;
 import io.tidemark.move.MoveFailure;
 import io.tidemark.move.Store;

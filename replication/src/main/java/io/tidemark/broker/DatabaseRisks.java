@@ -1,7 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
-import io.tidemark.coordination.spi.SharedDatabase;
+import io.tidemark.coordination.internal.SharedDatabase;
 import java.util.Optional;
 
 /** What a broker must know if its current coordination store is the application's database. Thread-safe. */

@@ -1,9 +1,9 @@
 package io.tidemark.broker;
 
 import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.TypedText;
-import io.tidemark.coordination.spi.UriLogin;
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.ReadMode;
-import io.tidemark.coordination.spi.UriLogin;
+import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.text.LogText;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.tidemark.coordination.postgres;
 
-import io.tidemark.coordination.spi.UriLogin;
+import io.tidemark.coordination.internal.UriLogin;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.List;

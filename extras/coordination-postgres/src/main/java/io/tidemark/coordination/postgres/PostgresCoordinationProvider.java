@@ -4,7 +4,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationProvider;
 import io.tidemark.coordination.CoordinationSecurity;
-import io.tidemark.coordination.spi.UriLogin;
+import io.tidemark.coordination.internal.UriLogin;
 import java.net.URI;
 
 /** Serves {@code postgresql://[USER[:PASSWORD]@]HOST[:PORT][,HOST[:PORT]]/DATABASE[/CLUSTER][?PARAMETERS]}. */

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Coordinations;
-import io.tidemark.coordination.spi.UriLogin;
+import io.tidemark.coordination.internal.UriLogin;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

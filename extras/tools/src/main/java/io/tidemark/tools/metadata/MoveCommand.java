@@ -2,8 +2,8 @@ package io.tidemark.tools.metadata;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.coordination.spi.LocalUri;
-import io.tidemark.coordination.spi.UriLogin;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataSnapshot;
 import io.tidemark.migration.MetadataStore;

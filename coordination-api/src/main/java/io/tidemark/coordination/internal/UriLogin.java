@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

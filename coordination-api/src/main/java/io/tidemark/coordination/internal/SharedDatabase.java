@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal;
 
 /** A coordination client whose store is the application's database. The methods are thread-safe and never block. */
 public interface SharedDatabase {
