@@ -21,13 +21,14 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 
 /**
  * The starter keeps the properties, bean names and public classes of each release, and the methods of
- * {@link TidemarkListener} and {@link TidemarkTemplate}.
+ * {@link TidemarkListener}, {@link TidemarkTemplate} and {@link ListenerRegistry}.
  */
 @Tag("slow")
 final class ReleasedNamesTest {
@@ -48,6 +49,19 @@ final class ReleasedNamesTest {
         assertEquals(Set.of(), missing, "released API changed; add and deprecate instead, see CONTRIBUTING.md");
     }
 
+    /** The properties have a checked-in file of their own. */
+    @Test
+    void shouldListTodaysApi() throws IOException {
+        Path file = Path.of("../../docs/reference/api-spring.txt");
+        List<String> api =
+                names().stream().filter(name -> !name.startsWith("property ")).toList();
+        if (Boolean.getBoolean("tidemark.regenerate")) {
+            Files.writeString(file, String.join("\n", api) + "\n");
+        }
+
+        assertEquals(Files.readAllLines(file), api, "run ./verify --test ReleasedNamesTest -Dtidemark.regenerate");
+    }
+
     private static Set<String> names() throws IOException {
         Set<String> names = new TreeSet<>();
         // The first such file on the class path is the starter's own.
@@ -66,7 +80,7 @@ final class ReleasedNamesTest {
                     .filter(method -> method.isAnnotatedWith(Bean.class))
                     .forEach(method -> names.add("bean " + method.getName()));
         }
-        for (Class<?> type : List.of(TidemarkListener.class, TidemarkTemplate.class)) {
+        for (Class<?> type : List.of(TidemarkListener.class, TidemarkTemplate.class, ListenerRegistry.class)) {
             Stream.<Executable>concat(Stream.of(type.getConstructors()), Stream.of(type.getDeclaredMethods()))
                     .filter(member -> Modifier.isPublic(member.getModifiers()))
                     .forEach(member -> names.add("member " + member.toGenericString()));

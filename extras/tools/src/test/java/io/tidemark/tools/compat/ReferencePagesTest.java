@@ -35,6 +35,9 @@ final class ReferencePagesTest {
         comparePage("docs/reference/config.md", KeyTables.generate(keys));
         comparePage("docs/reference/metrics.md", MetricTables.generate(directory));
         comparePage("docs/reference/cli.md", CommandTables.generate());
+        List<String> api =
+                ApiPackages.signatures(file -> !file.contains("-tests.jar") && !file.contains("/test-classes/"));
+        compare("docs/reference/api.txt", String.join("\n", api) + "\n");
         compare(
                 "extras/spring-boot-starter/src/main/resources/META-INF/spring-configuration-metadata.json",
                 StarterMetadata.generate(keys));

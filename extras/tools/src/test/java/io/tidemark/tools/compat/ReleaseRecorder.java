@@ -2,26 +2,17 @@ package io.tidemark.tools.compat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.client.Client;
 import io.tidemark.tools.system.Directories;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Writes the files that the tests of this package compare against. Run it with the jars of a release. */
 final class ReleaseRecorder {
-    private static final Pattern API =
-            Pattern.compile("io\\.tidemark\\.((log|log\\.io|broker|client|coordination(\\.(?!thread)\\w+)?"
-                    + "|coordination\\.zk\\.embedded|remote\\.s3"
-                    + "|security|metrics|migration|junit|micrometer|statemachine)\\.[^.]+|wire\\.ErrorCode)");
-
     private static final String CHILD = "--child";
     private static final List<String> TEXT_FILES = List.of("api", "names", "frames", "configurations");
     private static final List<String> CLUSTERS = List.of("clean", "killed", "zookeeper");
@@ -93,19 +84,10 @@ final class ReleaseRecorder {
         }
     }
 
-    private static List<String> api() {
+    private static List<String> api() throws IOException {
         // Of the test jars, only the one with the coordination contract suite is API.
-        return new ClassFileImporter()
-                        .withImportOption(
-                                location -> !location.contains("-tests.jar") || location.contains("coordination-api"))
-                        .importPackages("io.tidemark")
-                        .stream()
-                        .filter(type -> API.matcher(type.getName()).matches())
-                        .sorted(Comparator.comparing(JavaClass::getName))
-                        .map(JavaClass::reflect)
-                        .filter(ApiSignatures::isVisible)
-                        .flatMap(type -> ApiSignatures.of(type).format(type.getName()).stream())
-                        .toList();
+        return ApiPackages.signatures(
+                location -> !location.contains("-tests.jar") || location.contains("coordination-api"));
     }
 
     private static void runChild(String name, Path directory, Path scratch) throws Exception {
