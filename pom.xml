@@ -84,6 +84,8 @@
     <skipTests>false</skipTests>
     <!-- Skips the tests that need further JVMs: the executions c2, flag and windows, and the integration tests. -->
     <test.extras.skip>${skipTests}</test.extras.skip>
+    <!-- Marking the relocated packages takes seconds, so only the profile dist does it. -->
+    <mark-internal.skip>true</mark-internal.skip>
     <!-- Skips all integration tests. -->
     <invoker.skip>${test.extras.skip}</invoker.skip>
     <!-- Skips only the projects in src/it, which Maven builds as a user would. -->
@@ -595,6 +597,20 @@
           <groupId>org.moditect</groupId>
           <artifactId>moditect-maven-plugin</artifactId>
           <version>1.3.0.Final</version>
+          <executions>
+            <execution>
+              <phase>package</phase>
+              <goals>
+                <goal>add-module-info</goal>
+              </goals>
+              <configuration>
+                <overwriteExistingFiles>true</overwriteExistingFiles>
+                <module>
+                  <moduleInfoFile>src/main/module/module-info.java</moduleInfoFile>
+                </module>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
@@ -627,6 +643,29 @@
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>exec-maven-plugin</artifactId>
           <version>3.6.3</version>
+          <executions>
+            <execution>
+              <!-- A module with relocated or generated packages gives this a phase. -->
+              <id>mark-internal</id>
+              <goals>
+                <goal>exec</goal>
+              </goals>
+              <configuration>
+                <executable>${java.home}/bin/java</executable>
+                <skip>${mark-internal.skip}</skip>
+                <classpathScope>compile</classpathScope>
+                <arguments>
+                  <argument>-XX:TieredStopAtLevel=1</argument>
+                  <argument>-classpath</argument>
+                  <classpath>
+                    <dependency>org.jetbrains:annotations</dependency>
+                  </classpath>
+                  <argument>${maven.multiModuleProjectDirectory}/replication/src/build/MarkInternal.java</argument>
+                  <argument>${project.build.directory}/${project.build.finalName}.jar</argument>
+                </arguments>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <!-- For the check of the dependencies before a release. Later versions need Maven 3.9. -->
@@ -1043,6 +1082,9 @@
           <name>!minimal</name>
         </property>
       </activation>
+      <properties>
+        <mark-internal.skip>false</mark-internal.skip>
+      </properties>
       <build>
         <plugins>
           <plugin>

@@ -144,6 +144,12 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <excludePackageNames>*.memory,*.thread</excludePackageNames>
+        </configuration>
+      </plugin>
     </plugins>
   </build>
 </project>

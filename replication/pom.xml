@@ -258,36 +258,28 @@
         <!-- The descriptor is added after shading: the sources need Netty's modules, but the jar does not. -->
         <groupId>org.moditect</groupId>
         <artifactId>moditect-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <phase>package</phase>
-            <goals>
-              <goal>add-module-info</goal>
-            </goals>
-            <configuration>
-              <overwriteExistingFiles>true</overwriteExistingFiles>
-              <module>
-                <moduleInfoFile>src/main/module/module-info.java</moduleInfoFile>
-              </module>
-            </configuration>
-          </execution>
-        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
           <!-- The API only. Uses the class path, because the module descriptor does not require Netty. -->
           <legacyMode>true</legacyMode>
-          <additionalOptions>
-            <additionalOption>-sourcepath '${project.build.sourceDirectory}${path.separator}${project.build.directory}/generated-sources/sbe'</additionalOption>
-          </additionalOptions>
+          <!-- The other classes come from the jar. With a source path, javadoc 17 fails on the rest of wire. -->
+          <additionalDependencies>
+            <additionalDependency>
+              <groupId>io.tidemark</groupId>
+              <artifactId>tidemark-replication</artifactId>
+              <version>${project.version}</version>
+            </additionalDependency>
+          </additionalDependencies>
           <sourceFileIncludes>
             <sourceFileInclude>io/tidemark/broker/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/client/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/metrics/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/migration/*.java</sourceFileInclude>
             <sourceFileInclude>io/tidemark/security/*.java</sourceFileInclude>
-            <sourceFileInclude>io/tidemark/wire/*.java</sourceFileInclude>
+            <sourceFileInclude>io/tidemark/wire/ErrorCode.java</sourceFileInclude>
+            <sourceFileInclude>io/tidemark/wire/package-info.java</sourceFileInclude>
           </sourceFileIncludes>
         </configuration>
       </plugin>
@@ -295,6 +287,10 @@
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
+          <execution>
+            <id>mark-internal</id>
+            <phase>package</phase>
+          </execution>
           <execution>
             <id>sbe</id>
             <phase>generate-sources</phase>

@@ -15,6 +15,8 @@
   <properties>
     <!-- Starts a server for the tests, the tools and the benchmarks. Packaged in a jar of its own. -->
     <fixtures>io/tidemark/coordination/postgres/fixture/**</fixtures>
+    <!-- ModiTect rejects the jar of an earlier build, which already has the descriptor. -->
+    <maven.jar.forceCreation>true</maven.jar.forceCreation>
   </properties>
   <dependencies>
     <dependency>
@@ -84,8 +86,13 @@
         </configuration>
       </plugin>
       <plugin>
+        <groupId>org.moditect</groupId>
+        <artifactId>moditect-maven-plugin</artifactId>
+      </plugin>
+      <plugin>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
+          <legacyMode>true</legacyMode>
           <excludePackageNames>*.fixture,*.internal</excludePackageNames>
         </configuration>
       </plugin>
@@ -98,11 +105,6 @@
               <excludes>
                 <exclude>${fixtures}</exclude>
               </excludes>
-              <archive>
-                <manifestEntries>
-                  <Automatic-Module-Name>io.tidemark.coordination.postgres</Automatic-Module-Name>
-                </manifestEntries>
-              </archive>
             </configuration>
           </execution>
           <execution>

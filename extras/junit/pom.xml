@@ -12,6 +12,10 @@
   <artifactId>tidemark-junit</artifactId>
   <name>Tidemark junit</name>
   <description>A JUnit 5 extension that runs brokers for a test</description>
+  <properties>
+    <!-- ModiTect rejects the jar of an earlier build, which already has the descriptor. -->
+    <maven.jar.forceCreation>true</maven.jar.forceCreation>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
@@ -37,13 +41,13 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
+        <groupId>org.moditect</groupId>
+        <artifactId>moditect-maven-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <archive>
-            <manifestEntries>
-              <Automatic-Module-Name>io.tidemark.junit</Automatic-Module-Name>
-            </manifestEntries>
-          </archive>
+          <legacyMode>true</legacyMode>
         </configuration>
       </plugin>
     </plugins>

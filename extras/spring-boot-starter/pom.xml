@@ -17,6 +17,8 @@
     <spring-boot4.version>4.2.0</spring-boot4.version>
     <!-- Spring's classes carry annotations of libraries that are absent here. -->
     <javac.lint>-Xlint:all,-processing,-classfile</javac.lint>
+    <!-- ModiTect rejects the jar of an earlier build, which already has the descriptor. -->
+    <maven.jar.forceCreation>true</maven.jar.forceCreation>
   </properties>
   <dependencies>
     <dependency>
@@ -148,13 +150,13 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
+        <groupId>org.moditect</groupId>
+        <artifactId>moditect-maven-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <archive>
-            <manifestEntries>
-              <Automatic-Module-Name>io.tidemark.spring</Automatic-Module-Name>
-            </manifestEntries>
-          </archive>
+          <legacyMode>true</legacyMode>
         </configuration>
       </plugin>
     </plugins>

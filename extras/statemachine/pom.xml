@@ -15,6 +15,8 @@
   <properties>
     <!-- These tests wait more than they compute, and most later modules wait for them. -->
     <test.forks>3</test.forks>
+    <!-- ModiTect rejects the jar of an earlier build, which already has the descriptor. -->
+    <maven.jar.forceCreation>true</maven.jar.forceCreation>
   </properties>
   <dependencies>
     <dependency>
@@ -53,13 +55,14 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
+        <groupId>org.moditect</groupId>
+        <artifactId>moditect-maven-plugin</artifactId>
+      </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <archive>
-            <manifestEntries>
-              <Automatic-Module-Name>io.tidemark.statemachine</Automatic-Module-Name>
-            </manifestEntries>
-          </archive>
+          <legacyMode>true</legacyMode>
+          <excludePackageNames>*.core</excludePackageNames>
         </configuration>
       </plugin>
     </plugins>

@@ -37,6 +37,20 @@
       <artifactId>junit-platform-launcher</artifactId>
       <version>1.14.4</version>
     </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-coordination-postgres</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-actuator</artifactId>
+      <version>3.5.16</version>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <version>@jackson.version@</version>
+    </dependency>
   </dependencies>
   <build>
     <plugins>

@@ -13,4 +13,5 @@ import org.jetbrains.annotations.ApiStatus;
  * @hidden
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public record Eviction(long fromOffset, long toOffset, int lastEpoch, long limitBytes) {}

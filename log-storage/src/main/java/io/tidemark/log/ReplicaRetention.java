@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @hidden
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class ReplicaRetention {
     private final LogContext context;
     private final LogStatus status;
@@ -113,6 +114,7 @@ public final class ReplicaRetention {
      * @param toOffset the end of the segment
      * @param firstAgeMs the age of its first record, which only times a roll
      * @param lastAgeMs at most the age of its last record
+     * @hidden
      */
     public record Ages(long fromOffset, long toOffset, long firstAgeMs, long lastAgeMs) {}
 }

@@ -23,6 +23,12 @@ final class Conditions {
 
     /** Matches unless the starter is disabled. */
     static final class Enabled extends SpringBootCondition {
+        static {
+            // A modular application may have Actuator or Jackson on the class path. Spring evaluates this condition
+            // before it loads the classes that use them.
+            Enabled.class.getModule().addReads(Enabled.class.getClassLoader().getUnnamedModule());
+        }
+
         @Override
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
             return outcome(properties(context).isEnabled(), "tidemark.enabled is false");

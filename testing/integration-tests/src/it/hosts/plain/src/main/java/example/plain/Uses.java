@@ -2,6 +2,7 @@ package example.plain;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
@@ -10,6 +11,10 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.junit.TidemarkCluster;
 import io.tidemark.log.Log;
+import io.tidemark.statemachine.Replicated;
+import io.tidemark.statemachine.Snapshot;
+import io.tidemark.statemachine.StateMachine;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,6 +27,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.annotation.Bean;
 
 /** Each way of using Tidemark. These tests are main code, so that they also run from a merged jar and as a module. */
 public class Uses {
@@ -32,7 +38,31 @@ public class Uses {
 
     /** The starter configures its beans from the properties. */
     @EnableAutoConfiguration
-    static class Application {}
+    static class Application {
+        @Bean
+        Echo echo() {
+            return new Echo();
+        }
+    }
+
+    /** The starter encodes it with Jackson. */
+    record Order(int count) {}
+
+    /** The module descriptor does not name the module of this interface, because the starter passes it on. */
+    static class Echo implements StateMachine<Order, Order> {
+        @Override
+        public Order apply(long offset, long timeMs, Order order) {
+            return order;
+        }
+
+        @Override
+        public Snapshot snapshot() {
+            return Snapshot.empty();
+        }
+
+        @Override
+        public void restore(InputStream in) {}
+    }
 
     public static void main(String[] arguments) {
         var listener = new SummaryGeneratingListener();
@@ -85,9 +115,13 @@ public class Uses {
                 Application.class,
                 "--tidemark.broker-id=1",
                 "--tidemark.port=0",
+                "--tidemark.machine-name=echo",
                 "--tidemark.coordination=local:",
                 "--tidemark.data-directory=" + directory)) {
             produceAndConsume(context.getBean(Client.class));
+            @SuppressWarnings("unchecked")
+            Replicated<Order, Order> echo = context.getBean(Replicated.class);
+            assertEquals(new Order(2), echo.submit(new Order(2)).join());
         }
     }
 

@@ -1,0 +1,17 @@
+/** Auto-configuration for Spring Boot 3 and 4. */
+open module io.tidemark.spring {
+    requires transitive io.tidemark.statemachine;
+    requires transitive tidemark.replication;
+    // Through this automatic module, the starter reads all others: the rest of Spring, and Micrometer.
+    requires transitive spring.boot.autoconfigure;
+    requires spring.boot;
+    requires spring.context;
+    requires spring.core;
+    requires org.slf4j;
+    requires static com.fasterxml.jackson.core;
+    requires static com.fasterxml.jackson.databind;
+    requires static java.sql;
+    requires static tools.jackson.databind;
+
+    exports io.tidemark.spring;
+}
