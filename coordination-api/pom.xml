@@ -77,6 +77,12 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <artifactId>maven-javadoc-plugin</artifactId>
+        <configuration>
+          <excludePackageNames>*.internal,*.thread</excludePackageNames>
+        </configuration>
+      </plugin>
     </plugins>
   </build>
 </project>

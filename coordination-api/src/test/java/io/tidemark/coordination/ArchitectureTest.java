@@ -11,6 +11,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.watchdog.StructureRules;
@@ -40,6 +41,7 @@ final class ArchitectureTest {
                     "javax.crypto..",
                     "javax.net.ssl..",
                     "io.tidemark.coordination",
+                    "io.tidemark.coordination.internal",
                     "io.tidemark.coordination.spi",
                     "io.tidemark.coordination.thread",
                     "org.jspecify..",
@@ -102,13 +104,15 @@ final class ArchitectureTest {
             .orShould()
             .accessField(System.class, "err");
 
-    // The released API and SPI packages depend on each other. No other cycle is allowed.
+    // The released API and SPI packages depend on each other, and Coordinations parses a login.
+    // No other cycle is allowed.
     @ArchTest
     static final ArchRule NO_PACKAGE_CYCLES = slices().matching("io.tidemark.(**)")
             .should()
             .beFreeOfCycles()
             .ignoreDependency(
-                    resideInAPackage("io.tidemark.coordination"), resideInAPackage("io.tidemark.coordination.spi"));
+                    resideInAPackage("io.tidemark.coordination"), resideInAPackage("io.tidemark.coordination.spi"))
+            .ignoreDependency(Coordinations.class, UriLogin.class);
 
     private ArchitectureTest() {}
 

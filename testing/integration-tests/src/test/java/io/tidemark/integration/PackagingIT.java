@@ -19,6 +19,8 @@ import io.tidemark.watchdog.OptionalProgram;
 import io.tidemark.watchdog.Sampled;
 import java.io.File;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +32,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.spi.ToolProvider;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
@@ -44,6 +47,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the CLI archive, and the applications in {@code src/it/hosts} against real ZooKeeper and etcd servers. Some
@@ -229,6 +233,59 @@ final class PackagingIT {
         assertNoWarning(output);
     }
 
+    /** Maven divides the jars like this if the application's module does not require the optional ones. */
+    @Test
+    @Tag("long")
+    void shouldLetTheModularStarterUseTheClassPath() throws Exception {
+        Map<Boolean, String> paths = partitionJars("plain", "spring-boot-actuator.*|jackson-(databind|annotations).*");
+
+        String output = run(java(
+                Jdk.BUILD,
+                "--module-path=" + HOSTS + "/plain/target/host.jar" + File.pathSeparator + paths.get(false),
+                "--class-path=" + paths.get(true),
+                "--module=example.plain/example.plain.Uses"));
+
+        assertTrue(output.contains("passed 4"), output);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--class-path", "--module-path"})
+    void shouldCompileWithoutTheJarOfTheInternalMark(String option) throws IOException {
+        Map<Boolean, String> paths = partitionJars("plain", "annotations-.*");
+        assertEquals("", paths.get(true));
+        Path source = Files.writeString(directory.resolve("Marked.java"), """
+                class Marked {
+                    io.tidemark.log.Log log;
+                    io.tidemark.wire.Role markedType;
+                    io.tidemark.log.thread.Runner inMarkedPackage;
+                }
+                """);
+        var output = new StringWriter();
+        var writer = new PrintWriter(output);
+        String modules = "--add-modules=" + (option.equals("--module-path") ? "tidemark.replication" : "java.base");
+
+        ToolProvider.findFirst("javac")
+                .orElseThrow()
+                .run(writer, writer, "-Xlint:all", modules, option, paths.get(false), source.toString());
+
+        assertEquals("", output.toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"replication", "extras/kafka"})
+    void shouldMarkRelocatedAndGeneratedPackages(String module) throws IOException {
+        try (ZipFile jar = jar(module, "")) {
+            for (ZipEntry entry : Collections.list(jar.entries())) {
+                if (entry.getName().matches(".*/(shaded|sbe|internal)/.*\\.class")) {
+                    ZipEntry info = jar.getEntry(entry.getName().replaceFirst("[^/]+$", "package-info.class"));
+                    assertNotNull(info, entry.getName());
+                    String content = new String(jar.getInputStream(info).readAllBytes(), ISO_8859_1);
+                    assertTrue(content.contains("ApiStatus$Internal"), info.getName());
+                }
+            }
+        }
+    }
+
     @ParameterizedTest
     @EnumSource
     @Sampled(first = 2)
@@ -300,15 +357,19 @@ final class PackagingIT {
                 .forEach(line -> assertTrue(line.matches(".* by (io\\.grpc|com\\.google)\\..*"), line));
     }
 
+    /** Returns a path of the host's jars whose names match, and a path of the others. */
+    private static Map<Boolean, String> partitionJars(String host, String names) throws IOException {
+        try (Stream<Path> jars = Files.list(HOSTS.resolve(host + "/target/dependency"))) {
+            return jars.collect(Collectors.partitioningBy(
+                    jar -> jar.getFileName().toString().matches(names),
+                    Collectors.mapping(Path::toString, Collectors.joining(File.pathSeparator))));
+        }
+    }
+
     /** Puts the back ends on the class path. */
     private static String runModular(Jdk jdk, String... options) throws Exception {
         String modules = "(tidemark-(replication|log|coordination-api)|agrona|disruptor|jackson|slf4j|jspecify).*";
-        Map<Boolean, String> paths;
-        try (Stream<Path> jars = Files.list(HOSTS.resolve("modular/target/dependency"))) {
-            paths = jars.collect(Collectors.partitioningBy(
-                    jar -> jar.getFileName().toString().matches(modules),
-                    Collectors.mapping(Path::toString, Collectors.joining(File.pathSeparator))));
-        }
+        Map<Boolean, String> paths = partitionJars("modular", modules);
 
         List<String> arguments = new ArrayList<>(List.of(options));
         Collections.addAll(
@@ -368,6 +429,8 @@ final class PackagingIT {
         "coordination-api, io/tidemark/coordination/Coordination",
         "coordination-zk, io/tidemark/coordination/zk/ZkCoordinationProvider",
         "coordination-etcd, io/tidemark/coordination/etcd/EtcdCoordinationProvider",
+        "extras/coordination-postgres, io/tidemark/coordination/postgres/PostgresCoordination",
+        "extras/statemachine, io/tidemark/statemachine/Replicated",
         "replication, io/tidemark/broker/Broker"
     })
     void shouldPackageSourcesAndJavadoc(String module, String type) throws IOException {
@@ -375,7 +438,8 @@ final class PackagingIT {
                 ZipFile javadoc = jar(module, "-javadoc")) {
             assertNotNull(sources.getEntry(type + ".java"));
             assertTrue(javadoc.stream().anyMatch(entry -> entry.getName().endsWith(type + ".html")));
-            assertTrue(javadoc.stream().noneMatch(entry -> entry.getName().matches(".*/(internal|core|fake)/.*")));
+            String internal = ".*/((internal|core|fake|memory|thread)/.*|wire/Role.html|log/Eviction.html)";
+            assertTrue(javadoc.stream().noneMatch(entry -> entry.getName().matches(internal)));
         }
     }
 

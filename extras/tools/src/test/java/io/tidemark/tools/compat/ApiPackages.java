@@ -42,7 +42,7 @@ final class ApiPackages {
                 .map(JavaClass::reflect)
                 .filter(type -> ApiSignatures.isVisible(type) && namesNone(type.getName(), internal))
                 .flatMap(type -> ApiSignatures.of(type).format(type.getName()).stream())
-                .filter(line -> namesNone(line, internal))
+                .filter(line -> namesNone(line, internal) && !line.contains(".internal."))
                 .toList();
     }
 
