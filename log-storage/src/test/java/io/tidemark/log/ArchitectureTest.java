@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMembers;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
@@ -124,7 +125,11 @@ class ArchitectureTest {
                     "org.jetbrains..",
                     "org.jspecify..");
 
-    /** The fakes are compiled with the library, but are not in its jar. */
+    /** A log's own description is its bounds file. */
+@ArchTest
+static final ArchRule ONLY_THE_ARCHIVE_HAS_A_MANIFEST = noMembers().that().areDeclaredInClassesThat().resideInAnyPackage("..backup", "..checkpoint", "..origin", "..recovery", "..store").should().haveNameMatching("(?i).*manifest.*");
+
+/** The fakes are compiled with the library, but are not in its jar. */
     @ArchTest
     static final ArchRule LIBRARY_USES_NO_FIXTURES = noClasses()
             .that()

@@ -1,5 +1,9 @@
 package io.tidemark.architecture;
 
+import com.tngtech.archunit.core.domain.JavaClasses;
+import io.tidemark.watchdog.StructureRules.MainClasses;
+import io.tidemark.watchdog.StructureRules.Limit;
+import io.tidemark.watchdog.StructureRules;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -32,29 +36,7 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Dependency rules for this module's packages. */
-@AnalyzeClasses(
-        packages = {
-            "io.tidemark.broker",
-            "io.tidemark.client",
-            "io.tidemark.conductor",
-            "io.tidemark.controller",
-            "io.tidemark.fetch",
-            "io.tidemark.group",
-            "io.tidemark.image",
-            "io.tidemark.metadata",
-            "io.tidemark.metrics",
-            "io.tidemark.migration",
-            "io.tidemark.move",
-            "io.tidemark.partition",
-            "io.tidemark.pipeline",
-            "io.tidemark.rebuild",
-            "io.tidemark.security",
-            "io.tidemark.service",
-            "io.tidemark.text",
-            "io.tidemark.transport",
-            "io.tidemark.wire"
-        },
-        importOptions = ImportOption.DoNotIncludeTests.class)
+@AnalyzeClasses(locations = MainClasses.class, importOptions = MainClasses.class)
 @ArchTag("slow")
 class ReplicationArchitectureTest {
     /** Operators and tests call these; the simulator does not. */
@@ -89,7 +71,14 @@ class ReplicationArchitectureTest {
             .dependOnClassesThat()
             .resideInAPackage("io.tidemark.migration..");
 
-    // Back ends are discovered by URI scheme, so their libraries remain optional.
+    // Writing to a store needs one of these. Migration leaves that to move, which brokers and the simulator run too.
+@ArchTest
+static final ArchRule ONLY_MOVE_COPIES_METADATA = noClasses().that().resideInAPackage("io.tidemark.migration..").should().dependOnClassesThat().haveNameMatching("io[.]tidemark[.].*[.](StoreCopy|Version|TxnResult)");
+
+@ArchTest
+static final ArchRule THE_TRANSACTION_COORDINATOR_HAS_ITS_PACKAGE = noClasses().that().resideInAPackage("io.tidemark.group..").and().haveSimpleNameStartingWith("Transaction").should().resideOutsideOfPackage("..transaction");
+
+// Back ends are discovered by URI scheme, so their libraries remain optional.
     @ArchTest
     static final ArchRule NO_BACK_END_IS_NAMED = noClasses()
             .should()
@@ -323,4 +312,11 @@ class ReplicationArchitectureTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("org.slf4j..");
+
+@ArchTest
+static void shouldKeepTheStructureRules(JavaClasses classes) {
+StructureRules.check(classes, Limit.PACKAGE_SIZE.exempt("broker", 47, "the API and its package-private settings and threads"), Limit.PACKAGE_SIZE.exempt("client", 66, "released API cannot move"), Limit.PACKAGE_SIZE.exempt("client.internal.consumer", 32, "fetching and groups share hidden partitions"), Limit.PACKAGE_SIZE.exempt("client.internal.producer", 33, "queues, batches and their lock stay hidden"), Limit.PACKAGE_SIZE.exempt("conductor", 41, "a split would make the hidden state of replicas public"), Limit.PACKAGE_SIZE.exempt("controller", 39, "one state machine with its requests and results"), Limit.PACKAGE_SIZE.exempt("fetch", 36, "all three paths share the hidden state of a partition"), Limit.PACKAGE_SIZE.exempt("partition", 31, "one state machine for each role, with their tables"), Limit.PACKAGE_SIZE.exempt("transport", 53, "most classes are hidden parts of one Netty connection"), Limit.PACKAGE_SIZE.exempt("wire.sbe", 77, "generated from one schema"));
+}
+
+
 }
