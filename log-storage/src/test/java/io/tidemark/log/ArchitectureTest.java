@@ -1,12 +1,12 @@
 package io.tidemark.log;
 
-import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMembers;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMembers;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -126,10 +126,15 @@ class ArchitectureTest {
                     "org.jspecify..");
 
     /** A log's own description is its bounds file. */
-@ArchTest
-static final ArchRule ONLY_THE_ARCHIVE_HAS_A_MANIFEST = noMembers().that().areDeclaredInClassesThat().resideInAnyPackage("..backup", "..checkpoint", "..origin", "..recovery", "..store").should().haveNameMatching("(?i).*manifest.*");
+    @ArchTest
+    static final ArchRule ONLY_THE_ARCHIVE_HAS_A_MANIFEST = noMembers()
+            .that()
+            .areDeclaredInClassesThat()
+            .resideInAnyPackage("..backup", "..checkpoint", "..origin", "..recovery", "..store")
+            .should()
+            .haveNameMatching("(?i).*manifest.*");
 
-/** The fakes are compiled with the library, but are not in its jar. */
+    /** The fakes are compiled with the library, but are not in its jar. */
     @ArchTest
     static final ArchRule LIBRARY_USES_NO_FIXTURES = noClasses()
             .that()

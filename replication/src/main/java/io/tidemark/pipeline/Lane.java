@@ -20,7 +20,6 @@ import io.tidemark.pipeline.context.LaneFaults;
 import io.tidemark.pipeline.context.LaneService;
 import io.tidemark.pipeline.event.EventType;
 import io.tidemark.pipeline.event.ReplicationEvent;
-import io.tidemark.pipeline.progress.FetchPaths;
 import io.tidemark.pipeline.progress.OffsetLookup;
 import io.tidemark.pipeline.progress.ProducerTimers;
 import io.tidemark.pipeline.progress.ProgressStage;
@@ -138,7 +137,9 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
         append = new AppendStage(partitions, served, context, faults, fullLogs);
         progress = new ProgressStage(
                 partitions,
-                new FetchPaths(fetches, consumes, fetcher),
+                fetches,
+                consumes,
+                fetcher,
                 context,
                 new SyncRequests(sync),
                 new OffsetLookup(loads, this),

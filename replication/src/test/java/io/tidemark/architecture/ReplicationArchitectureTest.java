@@ -1,9 +1,5 @@
 package io.tidemark.architecture;
 
-import com.tngtech.archunit.core.domain.JavaClasses;
-import io.tidemark.watchdog.StructureRules.MainClasses;
-import io.tidemark.watchdog.StructureRules.Limit;
-import io.tidemark.watchdog.StructureRules;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -15,7 +11,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
@@ -28,6 +24,9 @@ import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.coordination.spi.TlsMaterial;
 import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.watchdog.StructureRules;
+import io.tidemark.watchdog.StructureRules.Limit;
+import io.tidemark.watchdog.StructureRules.MainClasses;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.security.SecureRandom;
@@ -72,13 +71,24 @@ class ReplicationArchitectureTest {
             .resideInAPackage("io.tidemark.migration..");
 
     // Writing to a store needs one of these. Migration leaves that to move, which brokers and the simulator run too.
-@ArchTest
-static final ArchRule ONLY_MOVE_COPIES_METADATA = noClasses().that().resideInAPackage("io.tidemark.migration..").should().dependOnClassesThat().haveNameMatching("io[.]tidemark[.].*[.](StoreCopy|Version|TxnResult)");
+    @ArchTest
+    static final ArchRule ONLY_MOVE_COPIES_METADATA = noClasses()
+            .that()
+            .resideInAPackage("io.tidemark.migration..")
+            .should()
+            .dependOnClassesThat()
+            .haveNameMatching("io[.]tidemark[.].*[.](StoreCopy|Version|TxnResult)");
 
-@ArchTest
-static final ArchRule THE_TRANSACTION_COORDINATOR_HAS_ITS_PACKAGE = noClasses().that().resideInAPackage("io.tidemark.group..").and().haveSimpleNameStartingWith("Transaction").should().resideOutsideOfPackage("..transaction");
+    @ArchTest
+    static final ArchRule THE_TRANSACTION_COORDINATOR_HAS_ITS_PACKAGE = noClasses()
+            .that()
+            .resideInAPackage("io.tidemark.group..")
+            .and()
+            .haveSimpleNameStartingWith("Transaction")
+            .should()
+            .resideOutsideOfPackage("..transaction");
 
-// Back ends are discovered by URI scheme, so their libraries remain optional.
+    // Back ends are discovered by URI scheme, so their libraries remain optional.
     @ArchTest
     static final ArchRule NO_BACK_END_IS_NAMED = noClasses()
             .should()
@@ -313,10 +323,20 @@ static final ArchRule THE_TRANSACTION_COORDINATOR_HAS_ITS_PACKAGE = noClasses().
             .dependOnClassesThat()
             .resideInAnyPackage("org.slf4j..");
 
-@ArchTest
-static void shouldKeepTheStructureRules(JavaClasses classes) {
-StructureRules.check(classes, Limit.PACKAGE_SIZE.exempt("broker", 47, "the API and its package-private settings and threads"), Limit.PACKAGE_SIZE.exempt("client", 66, "released API cannot move"), Limit.PACKAGE_SIZE.exempt("client.internal.consumer", 32, "fetching and groups share hidden partitions"), Limit.PACKAGE_SIZE.exempt("client.internal.producer", 33, "queues, batches and their lock stay hidden"), Limit.PACKAGE_SIZE.exempt("conductor", 41, "a split would make the hidden state of replicas public"), Limit.PACKAGE_SIZE.exempt("controller", 39, "one state machine with its requests and results"), Limit.PACKAGE_SIZE.exempt("fetch", 36, "all three paths share the hidden state of a partition"), Limit.PACKAGE_SIZE.exempt("partition", 31, "one state machine for each role, with their tables"), Limit.PACKAGE_SIZE.exempt("transport", 53, "most classes are hidden parts of one Netty connection"), Limit.PACKAGE_SIZE.exempt("wire.sbe", 77, "generated from one schema"));
-}
-
-
+    @ArchTest
+    static void shouldKeepTheStructureRules(JavaClasses classes) {
+        StructureRules.check(
+                classes,
+                Limit.PACKAGE_SIZE.exempt("broker", 47, "the API and its package-private settings and threads"),
+                Limit.PACKAGE_SIZE.exempt("client", 66, "released API cannot move"),
+                Limit.PACKAGE_SIZE.exempt(
+                        "client.internal.consumer", 32, "fetching and groups share hidden partitions"),
+                Limit.PACKAGE_SIZE.exempt("client.internal.producer", 33, "queues, batches and their lock stay hidden"),
+                Limit.PACKAGE_SIZE.exempt("conductor", 41, "a split would make the hidden state of replicas public"),
+                Limit.PACKAGE_SIZE.exempt("controller", 39, "one state machine with its requests and results"),
+                Limit.PACKAGE_SIZE.exempt("fetch", 36, "all three paths share the hidden state of a partition"),
+                Limit.PACKAGE_SIZE.exempt("partition", 31, "one state machine for each role, with their tables"),
+                Limit.PACKAGE_SIZE.exempt("transport", 53, "most classes are hidden parts of one Netty connection"),
+                Limit.PACKAGE_SIZE.exempt("wire.sbe", 77, "generated from one schema"));
+    }
 }

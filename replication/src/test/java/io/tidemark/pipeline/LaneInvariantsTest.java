@@ -1,9 +1,13 @@
 package io.tidemark.pipeline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
+import io.tidemark.pipeline.event.IsrOutcome;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -65,6 +69,27 @@ class LaneInvariantsTest extends LaneFixture {
         cluster.elect(pid, 2, 1, 2, 3);
 
         assertStopped(2, "leaderEpoch=1, logEpoch=7", 2);
+    }
+
+    @Test
+    void shouldNotCommitWithoutAJoinerThatIsInARejectedState() {
+        cluster.commitProposals = false;
+        cluster.elect(pid, 1, 1, 2);
+        cluster.advanceMs(200);
+        PartitionState join = cluster.node(1).conductor.proposals.removeFirst().proposed();
+        cluster.node(3).stop();
+        long id = client.produce(pid, -1, ALL, "not on broker 3");
+        cluster.run();
+        assertFalse(client.isReplied(id));
+        cluster.node(1).log(pid).startEpoch(7);
+
+        // The join was stored, and the controller then began an epoch that this log may not lead.
+        PartitionState stored = join.withLeader(join.leader(), join.isr(), List.of());
+        cluster.node(1).proxy().isrResult(pid, join, IsrOutcome.CONFLICT, stored);
+        cluster.run();
+
+        assertNotEquals(ErrorCode.NONE, client.reply(id).code());
+        assertEquals(2, cluster.node(1).gauge(pid).highWatermark());
     }
 
     private ErrorCode produce(PartitionId partition, int acks) {

@@ -63,16 +63,18 @@ public final class ProgressStage {
 
     public ProgressStage(
             PartitionMap<LanePartition> partitions,
-            FetchPaths paths,
+            FetchService fetches,
+            ConsumeService consumes,
+            FollowerFetcher fetcher,
             LaneContext context,
             SyncRequests syncs,
             OffsetLookup offsetLookup,
             LaneFaults faults) {
         this.faults = faults;
         this.partitions = partitions;
-        this.fetches = paths.fetches();
-        this.consumes = paths.consumes();
-        this.fetcher = paths.fetcher();
+        this.fetches = fetches;
+        this.consumes = consumes;
+        this.fetcher = fetcher;
         this.offsetLookup = offsetLookup;
         this.context = context;
         this.syncs = syncs;
@@ -405,7 +407,11 @@ public final class ProgressStage {
         // high watermark may still have to wait for the proposed member (R1).
         onState(event);
         PartitionLeader leader = partition == null ? null : partition.progress.leader();
-        if (leader != null && event.command.outcome() == IsrOutcome.CONFLICT) {
+        PartitionState stored = event.command.stored();
+        // A failing partition or lane drops that state. The proposal then stays open until the role ends.
+        if (leader != null
+                && event.command.outcome() == IsrOutcome.CONFLICT
+                && (stored == null || !stored.isNewerThan(leader.state()))) {
             leader.onIsrProposalFailed(event.command.proposed(), nowNs);
         }
     }
