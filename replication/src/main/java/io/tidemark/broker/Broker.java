@@ -157,7 +157,7 @@ public final class Broker implements AutoCloseable {
             List<String> hosts = lifecycle.metrics().image().brokers().values().stream()
                     .map(BrokerRegistration::host)
                     .toList();
-            DefaultHost.warning(config, hosts).ifPresent(LOG::warn);
+            DefaultHost.warning(config, hosts).ifPresent(DefaultHost.LOG::warn);
             broker.database.warning(config).ifPresent(LOG::warn);
             return broker;
         } catch (RuntimeException | Error thrown) {

@@ -18,9 +18,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Gives a broker the host of the coordination member that it runs, and checks the loopback addresses of a cluster. */
 final class DefaultHost {
+    static final Logger LOG = LoggerFactory.getLogger(DefaultHost.class);
 
     private static final String LOOPBACK = "localhost|127(\\.\\d{1,3}){3}|[0:]*:0*1";
     private static final String WILDCARD = "0\\.0\\.0\\.0|::";

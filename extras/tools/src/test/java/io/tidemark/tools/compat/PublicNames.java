@@ -3,9 +3,6 @@ package io.tidemark.tools.compat;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.domain.JavaModifier;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
@@ -20,14 +17,13 @@ import io.tidemark.wire.Role;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
 
 /** Collects the names that scripts, configuration files, dashboards and peers depend on. */
 final class PublicNames {
@@ -75,23 +71,22 @@ final class PublicNames {
     }
 
     private static void addLoggers(Set<String> names) {
-        JavaClasses classes = new ClassFileImporter()
-                .withImportOption(
-                        ClassFiles.mentioning(List.of("getLogger"), "/shaded/", "/test-classes/", "-tests.jar"))
-                .importPackages("io.tidemark");
-        classes.stream()
-                .flatMap(type -> type.getFields().stream())
-                .filter(field -> field.getModifiers().contains(JavaModifier.STATIC)
-                        && field.getRawType().getSimpleName().equals("Logger"))
-                .forEach(field -> names.add("logger " + loggerName(field.reflect())));
+        for (Class<?> type : ClassFiles.loadMentioning("getLogger")) {
+            for (Field field : type.getDeclaredFields()) {
+                if (Modifier.isStatic(field.getModifiers())
+                        && field.getType().getSimpleName().equals("Logger")) {
+                    names.add("logger " + loggerName(field));
+                }
+            }
+        }
     }
 
-    private static String loggerName(Field field) {
+    /** Serves the loggers of SLF4J and those of the JDK. */
+    private static Object loggerName(Field field) {
         try {
             field.setAccessible(true);
-            Object logger = field.get(null);
-            return logger instanceof System.Logger system ? system.getName() : ((Logger) logger).getName();
-        } catch (IllegalAccessException e) {
+            return field.getType().getMethod("getName").invoke(field.get(null));
+        } catch (ReflectiveOperationException e) {
             throw new LinkageError("cannot read " + field, e);
         }
     }
