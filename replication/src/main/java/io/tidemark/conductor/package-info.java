@@ -12,12 +12,7 @@
  * <li>Stalls: {@code LaneWatchdog} and {@code ConductorWatchdog} fence a broker whose threads make no progress.
  * </ul>
  *
- * <p><b>A new admin request</b> needs a code in {@code wire.AdminOperation}, a rule in {@code RequestAuthorization},
- * and a case in {@code AdminCommands}. That case returns a {@code controller.ControllerRequest}, which {@code
- * ControllerCore.admin} decides. The client builds the request in {@code client.internal.admin.AdminRequests}.
- *
- * <p><b>A new topic setting</b> is declared in {@code image.TopicKey} and read through {@code image.TopicConfig}, whose
- * {@code sinceVersion} says which brokers enforce it. If it changes the log, {@code TopicLogConfig} applies it.
+ * <p>The architecture page lists what a new admin request or topic setting needs, here and in other packages.
  *
  * <p>Unless documented otherwise, classes here and in the subpackages are confined to the conductor's thread, times are
  * monotonic nanoseconds, and {@code tick} methods return a work count.

@@ -1,6 +1,6 @@
 /**
- * Start with {@link MetadataStore} to move, export, import or rebuild the metadata of a cluster. All calls block and
- * run outside any broker.
+ * Start with {@link MetadataStore} to open a store. {@link MetadataMigration} moves, exports and imports its metadata,
+ * and {@link MetadataRebuild} rebuilds it. All calls block and run outside any broker.
  *
  * <p>This package has the commands and the format of an export. It leaves the requests that read, fence and copy a
  * store to the internal package {@code move}, which brokers use too.
