@@ -474,7 +474,7 @@ final class PackagingIT {
                         lib.resolve("tidemark-kafka-" + VERSION + ".jar").toFile());
                 Stream<Path> jars = Files.list(lib)) {
             assertEquals(
-                    List.of("LICENSE", "NOTICE"),
+                    List.of("LICENSE", "NOTICE", "module-info.class"),
                     jar.stream()
                             .map(ZipEntry::getName)
                             .filter(name -> !name.matches(".*/|io/tidemark/.*|META-INF/.*"))

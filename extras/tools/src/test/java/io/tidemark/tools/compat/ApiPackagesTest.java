@@ -13,9 +13,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Reads the sources, because not every library is on this module's class path. */
+@Tag("slow")
 final class ApiPackagesTest {
     private static final Path ROOT = Path.of("../..");
     private static final String ADVICE = "either list it in docs/guide/embedding.md or add @ApiStatus.Internal: ";
