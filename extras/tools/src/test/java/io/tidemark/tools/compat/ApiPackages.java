@@ -1,5 +1,6 @@
 package io.tidemark.tools.compat;
 
+import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -27,13 +28,17 @@ final class ApiPackages {
     /** Describes the API on the class path. Leaves out types that are marked internal, and members that name one. */
     static List<String> signatures(ImportOption jars) throws IOException {
         Pattern files = Pattern.compile(".*/(" + String.join("|", listed()).replace('.', '/') + ")(/[^/]+)?\\.class");
-        List<JavaClass> types = new ClassFileImporter()
-                        .withImportOption(jars)
-                        .withImportOption(location -> location.matches(files))
-                        .importPackages("io.tidemark")
-                        .stream()
-                        .sorted(Comparator.comparing(JavaClass::getName))
-                        .toList();
+        List<JavaClass> types = ArchConfiguration.withThreadLocalScope(configuration -> {
+            // Importing all that the API's classes use would take much longer.
+            configuration.setResolveMissingDependenciesFromClassPath(false);
+            return new ClassFileImporter()
+                            .withImportOption(jars)
+                            .withImportOption(location -> location.matches(files))
+                            .importPackages("io.tidemark")
+                            .stream()
+                            .sorted(Comparator.comparing(JavaClass::getName))
+                            .toList();
+        });
         List<Pattern> internal = types.stream()
                 .filter(type -> type.isAnnotatedWith("org.jetbrains.annotations.ApiStatus$Internal"))
                 .map(type -> Pattern.compile(Pattern.quote(type.getName()) + "\\b"))
