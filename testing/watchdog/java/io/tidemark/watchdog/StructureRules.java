@@ -1,27 +1,28 @@
 package io.tidemark.watchdog;
 
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.core.importer.Location;
-import com.tngtech.archunit.junit.LocationProvider;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
-import java.util.HashSet;
-import java.util.HashMap;
-import java.util.ArrayList;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
 import com.tngtech.archunit.core.domain.JavaFieldAccess;
 import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.Location;
+import com.tngtech.archunit.junit.LocationProvider;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -55,15 +56,21 @@ public final class StructureRules {
         public Map<String, Set<String>> measure(JavaClasses classes) {
             return switch (this) {
                 case CYCLE -> cycles(classes);
-                case MUTABLE_FIELDS -> classes.stream()
-                        .filter(type -> !type.getSimpleName().equals("Builder"))
-                        .collect(Collectors.toMap(JavaClass::getName, StructureRules::mutableFields));
-                case OTHER_WRITERS -> classes.stream()
-                        .flatMap(type -> type.getFields().stream())
-                        .collect(Collectors.toMap(JavaField::getFullName, StructureRules::otherWriters));
-                case PACKAGE_SIZE -> classes.stream()
-                        .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
-                        .collect(Collectors.groupingBy(JavaClass::getPackageName, Collectors.mapping(JavaClass::getSimpleName, Collectors.toSet())));
+                case MUTABLE_FIELDS ->
+                    classes.stream()
+                            .filter(type -> !type.getSimpleName().equals("Builder"))
+                            .collect(Collectors.toMap(JavaClass::getName, StructureRules::mutableFields));
+                case OTHER_WRITERS ->
+                    classes.stream()
+                            .flatMap(type -> type.getFields().stream())
+                            .collect(Collectors.toMap(JavaField::getFullName, StructureRules::otherWriters));
+                case PACKAGE_SIZE ->
+                    classes.stream()
+                            .filter(type -> type.isTopLevelClass()
+                                    && !type.getSimpleName().equals("package-info"))
+                            .collect(Collectors.groupingBy(
+                                    JavaClass::getPackageName,
+                                    Collectors.mapping(JavaClass::getSimpleName, Collectors.toSet())));
             };
         }
     }
@@ -96,8 +103,10 @@ public final class StructureRules {
         for (final Limit limit : Limit.values()) {
             limit.measure(classes).forEach((subject, counted) -> {
                 if (counted.size() > limit.max
-                        && !unused.removeIf(one -> one.limit == limit && one.subject.equals(subject) && counted.size() <= one.count)) {
-                    violations.add(limit + " of " + subject + " is " + counted.size() + ", above " + limit.max + ": " + counted);
+                        && !unused.removeIf(one ->
+                                one.limit == limit && one.subject.equals(subject) && counted.size() <= one.count)) {
+                    violations.add(limit + " of " + subject + " is " + counted.size() + ", above " + limit.max + ": "
+                            + counted);
                 }
             });
         }
@@ -121,7 +130,7 @@ public final class StructureRules {
         return cycles;
     }
 
-/** Returns the dependencies among the given classes. A nested class counts as its top-level class. */
+    /** Returns the dependencies among the given classes. A nested class counts as its top-level class. */
     public static Map<String, Set<String>> uses(JavaClasses classes) {
         final Map<String, Set<String>> uses = new TreeMap<>();
         classes.forEach(type -> uses.put(topLevelName(type), new TreeSet<>()));
@@ -154,14 +163,15 @@ public final class StructureRules {
     private static Set<String> otherWriters(JavaField field) {
         return field.getAccessesToSelf().stream()
                 .filter(access -> access.getAccessType() == JavaFieldAccess.AccessType.SET)
-                .filter(access -> !access.getOriginOwner().isAssignableTo(field.getOwner().getName()))
-.map(access -> topLevelName(access.getOriginOwner()))
+                .filter(access ->
+                        !access.getOriginOwner().isAssignableTo(field.getOwner().getName()))
+                .map(access -> topLevelName(access.getOriginOwner()))
                 .filter(writer -> !writer.equals(topLevelName(field.getOwner())))
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
     private static String topLevelName(JavaClass type) {
         final int end = type.getName().indexOf('$');
-return end < 0 ? type.getName() : type.getName().substring(0, end);
+        return end < 0 ? type.getName() : type.getName().substring(0, end);
     }
 }
