@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @hidden
  */
+@SuppressWarnings("InvalidBlockTag") // Javadoc allows the tag on a type.
 @ApiStatus.Internal
 @SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class ReplicaRetention {
