@@ -12,7 +12,7 @@ import org.jetbrains.annotations.ApiStatus;
  * @param limitBytes the size limit for which that record was evicted
  * @hidden
  */
-@SuppressWarnings("InvalidBlockTag") // Javadoc allows the tag on a type.
 @ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
+// Callers do not need the annotation's module, and Javadoc allows the tag on a type.
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public record Eviction(long fromOffset, long toOffset, int lastEpoch, long limitBytes) {}

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @hidden
  */
-@SuppressWarnings("InvalidBlockTag") // Javadoc allows the tag on a type.
 @ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
+// Callers do not need the annotation's module, and Javadoc allows the tag on a type.
+@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class ReplicaRetention {
     private final LogContext context;
     private final LogStatus status;
