@@ -1041,6 +1041,7 @@ public final class Log implements AutoCloseable {
      *
      * @hidden
      */
+    @SuppressWarnings("InvalidBlockTag") // Javadoc allows the tag on a method.
     public ReplicaRetention replicaRetention() {
         return replicaRetention;
     }
