@@ -7,6 +7,7 @@ import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.write.SnapshotFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -32,6 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The producer state after a restart matches the log, regardless of the snapshot files. */
 @Tag("windows")
@@ -349,5 +352,29 @@ class ProducerSnapshotTest {
                 (short) 3,
                 sequence,
                 new SimpleRecord(System.currentTimeMillis(), "again".getBytes(StandardCharsets.UTF_8)));
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldListSnapshotsWhileTheOwnerReplacesPendingOnes() throws Exception {
+        produce(1, 1, 0);
+        produce(1, 1, 0);
+        final SnapshotFiles files = (SnapshotFiles)
+                ReflectionSupport.tryToReadFieldValue(LogProducers.class.getDeclaredField("files"), log.producers())
+                        .get();
+        final ProducerSnapshot older = new ProducerSnapshot.Builder().build(1, 0, 0);
+        final ProducerSnapshot newer = new ProducerSnapshot.Builder().build(2, 0, 0);
+        files.schedule(newer);
+
+        final CompletableFuture<Void> maintenance = CompletableFuture.runAsync(() -> {
+            for (int i = 0; i < 10_000; i++) {
+                assertTrue(files.between(0, 2).contains(2L));
+            }
+        });
+        while (!maintenance.isDone()) {
+            files.schedule(older);
+            files.schedule(newer);
+        }
+        maintenance.get();
     }
 }

@@ -146,7 +146,9 @@ public final class SnapshotFiles {
     }
 
     private List<Long> list(long aboveOffset, long upToOffset) throws IOException {
-        final NavigableSet<Long> offsets = new TreeSet<>(pending.keySet());
+        // The owner changes them meanwhile, and the bulk copy of a TreeSet relies on a constant size.
+        final NavigableSet<Long> offsets = new TreeSet<>();
+        pending.forEach((offset, snapshot) -> offsets.add(offset));
         boolean isAny = false;
 
         for (final Path path : context.files().fileSystem().list(context.files().directory())) {
