@@ -91,7 +91,9 @@ final class ReleasedNamesTest {
             if (element.getDefaultValue() == null) {
                 required.add(element.getName());
             } else {
-                names.add("default TidemarkListener." + element.getName() + "=" + element.getDefaultValue());
+                Object value = element.getDefaultValue();
+                names.add("default TidemarkListener." + element.getName() + "="
+                        + (value instanceof Object[] array ? List.of(array) : value));
             }
         }
         names.add("required TidemarkListener " + required);
