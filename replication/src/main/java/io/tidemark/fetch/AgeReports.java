@@ -42,10 +42,18 @@ final class AgeReports {
                 .firstAgeMs(fetchOffset <= ages.fromOffset() ? ages.firstAgeMs() : 0);
     }
 
-    void encodeNext(FetchReplyEncoder.PartitionsEncoder reply, Log log) {
+    /**
+     * Reports on the next segment. A follower can date only the records that it has, so the report is repeated until
+     * the whole segment has been sent.
+     *
+     * @param sentEndOffset the follower's log end offset after this reply
+     */
+    void encodeNext(FetchReplyEncoder.PartitionsEncoder reply, Log log, long sentEndOffset) {
         ReplicaRetention.Ages ages = log.replicaRetention().agesAt(nextOffset);
         reply.agedBelow(ages.toOffset()).ageMs(ages.lastAgeMs());
         lastOffset = nextOffset;
-        nextOffset = ages.toOffset() < log.logEndOffset() ? ages.toOffset() : DONE;
+        if (sentEndOffset >= ages.toOffset()) {
+            nextOffset = ages.toOffset() < log.logEndOffset() ? ages.toOffset() : DONE;
+        }
     }
 }

@@ -61,7 +61,7 @@ final class PartitionReplies {
         if (batches != null && entry.isCatchingUp()) {
             AgeReports.encodeCopied(reply, partition.log, entry.readOffset, batches);
         } else if (entry.ages.isPending()) {
-            entry.ages.encodeNext(reply, partition.log);
+            entry.ages.encodeNext(reply, partition.log, batches == null ? entry.readOffset : batches.nextOffset());
             entry.session.queueOffsetUpdate(entry);
         }
     }
