@@ -111,6 +111,17 @@ class RebuildPlannerTest {
     }
 
     @Test
+    void shouldNotRepeatAnIncarnationThatOnlyARunningBrokerHasSeen() {
+        Inventory copy = running(1, List.of(), log(50, 50, FIRST));
+        Inventory witness = running(2, List.of(new Replica(1, 9)), log(50, 50, FIRST));
+
+        Plan plan = plan(copy, witness);
+
+        assertEquals(10, MetadataJson.decodeNumber("counter", plan.values().get(MetadataKeys.brokerIncarnation(1))));
+        assertEquals(List.of(new Replica(1, 11), TWO), state(plan).isr());
+    }
+
+    @Test
     void shouldContinueAReassignment() {
         Inventory behind = broker(2, log(40, 40, FIRST));
         saved = Optional.of(new ReplicaMetadata(TOPIC, STATE.withReplicas(List.of(1, 2), List.of(3, 1), ONE)));
@@ -250,6 +261,12 @@ class RebuildPlannerTest {
         assertEquals(inventory, InventoryJson.decompress("key", InventoryJson.compress(inventory)));
         assertEquals(inventory, InventoryJson.decode(InventoryJson.encode(inventory)));
         return inventory;
+    }
+
+    private Inventory running(int id, List<Replica> seen, LogSummary log) {
+        Inventory.Memory memory = new Inventory.Memory(seen, List.of(), 1, 1, true);
+        return new Inventory(
+                "cluster", id, INCARNATION, condition, 7, List.of(log), List.of(), List.of(), Optional.of(memory));
     }
 
     private Plan plan(Inventory... inventories) {

@@ -239,7 +239,10 @@ final class Oracle implements SimBroker.Listener {
             boolean leaves = before != null && registered.containsKey(broker) && seen.isDepartureOf(before);
             registered.put(broker, seen);
             trace("registered " + broker + ": " + seen);
-            if (before != null && !leaves && seen.incarnation() <= before.incarnation()) {
+            if (before != null
+                    && !leaves
+                    && seen.incarnation() <= before.incarnation()
+                    && !repairs.isForgotten(broker, before)) {
                 throw new SimViolation(
                         "K-02",
                         "an incarnation did not grow: broker=" + broker + ", before=" + before + ", now=" + seen);

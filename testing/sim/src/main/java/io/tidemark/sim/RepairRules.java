@@ -2,8 +2,10 @@ package io.tidemark.sim;
 
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnOp;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -18,6 +20,10 @@ final class RepairRules {
 
     private final SimCluster cluster;
     private final Oracle oracle;
+
+    /** The brokers whose last registration a restore has removed from the store's counter. */
+    private final Set<Integer> uncounted = new HashSet<>();
+
     private boolean isRolledBack;
     private boolean isRestoring;
     private int repairs;
@@ -57,6 +63,17 @@ final class RepairRules {
         isRestoring = true;
         backup.restore(cluster);
         isRestoring = false;
+        for (SimBroker broker : cluster.brokers()) {
+            SeenBroker last = oracle.lastIncarnation(broker.id);
+            if (last != null && backup.incarnationOf(broker.id) < last.incarnation()) {
+                uncounted.add(broker.id);
+            }
+        }
+    }
+
+    /** Returns whether both the store and the directory have lost the number of the broker's last registration (R6). */
+    boolean isForgotten(int broker, SeenBroker last) {
+        return uncounted.contains(broker) && oracle.isReplaced(new SeenRecord.Member(broker, last.incarnation()));
     }
 
     /** Returns whether a write would begin a second history, and must fail. */
@@ -71,6 +88,7 @@ final class RepairRules {
     }
 
     void onRegistered(int broker) {
+        uncounted.remove(broker);
         if (isRolledBack()) {
             throw new SimViolation("C-09", "a broker registered with a restored store: broker=" + broker);
         }

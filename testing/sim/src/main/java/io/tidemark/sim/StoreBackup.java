@@ -35,6 +35,12 @@ record StoreBackup(Map<Key, Entry> entries) {
                                 > Long.parseLong(entry.valueText()));
     }
 
+    /** Returns the broker's incarnation counter, or 0. */
+    long incarnationOf(int broker) {
+        Entry entry = entries.get(Key.of("/brokers/incarnations/" + broker));
+        return entry == null ? 0 : Long.parseLong(entry.valueText());
+    }
+
     /** Replaces the persistent keys. Sessions survive, as leases do in an etcd snapshot. */
     void restore(SimCluster cluster) {
         Map<Key, Entry> current = of(cluster).entries;
