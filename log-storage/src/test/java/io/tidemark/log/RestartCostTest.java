@@ -278,6 +278,22 @@ class RestartCostTest {
     }
 
     @Test
+    void shouldWriteNoFurtherSnapshotBeforeAFlush() {
+        for (int i = 0; i < 4; i++) {
+            append(PER_MIB + 10);
+            store.maintain();
+        }
+        assertTrue(Files.exists(file(LogFile.SEGMENT).resolveSibling(LogFile.SNAPSHOT.nameAt(PER_MIB - 1))));
+
+        log.flush();
+        store.maintain();
+        kill();
+        open();
+
+        assertAtMost(MIB, check());
+    }
+
+    @Test
     void shouldKeepABoundedNumberOfSnapshots() throws IOException {
         append(100);
         for (int offset = 1; offset < 100; offset++) {

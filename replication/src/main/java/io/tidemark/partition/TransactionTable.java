@@ -1,13 +1,13 @@
 package io.tidemark.partition;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -192,9 +192,14 @@ public final class TransactionTable {
 
     /** Returns the producers without an open transaction, and then the others in the order of their offsets. */
     public List<Producer> producers() {
-        return Stream.concat(entries.values().stream().filter(entry -> !open.contains(entry)), open.stream())
-                .map(TransactionEntry::describe)
-                .toList();
+        List<Producer> producers = new ArrayList<>(entries.size());
+        for (TransactionEntry entry : entries.values()) {
+            if (!open.contains(entry)) {
+                producers.add(entry.describe());
+            }
+        }
+        open.forEach(entry -> producers.add(entry.describe()));
+        return producers;
     }
 
     void forget(TransactionEntry entry) {

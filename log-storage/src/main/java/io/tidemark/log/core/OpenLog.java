@@ -324,7 +324,8 @@ public final class OpenLog implements SizeLimit.Counted {
             if (archive != null) {
                 archive.maintain();
             }
-            final int work = flusher.maintain(nowMs) + snapshots.writePending() + cleaner.storeInheritedRemoval(false);
+            final int work = flusher.maintain(nowMs) + cleaner.storeInheritedRemoval(false);
+            snapshots.writeNeeded(flushedOffset());
             if (work > 0
                     || retention.hasScheduled()
                     || (isShared ? flusher.flushDueMs() <= nowMs + FLUSH_NEAR_MS : hasFlushPolicy())) {

@@ -45,6 +45,9 @@ public final class SnapshotFiles {
 
     private static final int PENDING_BYTES_MAX = 1 << 20;
 
+    /** A larger snapshot does not wait in memory for a flush. */
+    private static final int WAITING_BYTES_MAX = 2 << 10;
+
     private final LogContext context;
     private final LogStatus status;
     private final LogSegments segments;
@@ -57,6 +60,9 @@ public final class SnapshotFiles {
     private long writtenOffset = BatchDescriptor.NO_OFFSET;
     /** Offset of the newest snapshot read, scheduled or written, or {@code NO_OFFSET}. */
     private volatile long snapshotOffset = BatchDescriptor.NO_OFFSET;
+    /** Whether a pending snapshot must not wait for a flush. */
+    private volatile boolean isUrgent;
+
     /** Whether there may be files of snapshots. */
     private boolean mayHaveSnapshots = true;
 
@@ -86,6 +92,7 @@ public final class SnapshotFiles {
 
     /** Queues a snapshot for maintenance. Never blocks. */
     public void schedule(ProducerSnapshot snapshot) {
+        final boolean isStep = isDue() && isInner(snapshot.offset());
         final long bytes = snapshot.encode().remaining();
         final int size = segments.view().active().size();
         dueBytes = size + Math.max(IndexCheckpoint.stepBytes(size), COST_FACTOR * bytes);
@@ -95,6 +102,9 @@ public final class SnapshotFiles {
             pending.remove(previous);
         }
         pending.put(snapshot.offset(), snapshot);
+        if (!isStep || isFull || bytes > WAITING_BYTES_MAX) {
+            isUrgent = true;
+        }
         status.changed().set();
         snapshotOffset = snapshot.offset();
     }
@@ -116,17 +126,26 @@ public final class SnapshotFiles {
         return view.segment(view.floor(offset));
     }
 
-    /** Writes the pending snapshots, and returns their number. */
-    public synchronized int writePending() throws IOException {
-        if (pending.isEmpty()) {
-            return 0;
+    /**
+     * Writes the pending snapshots, unless they can wait for the next flush. They can if the last one written is not
+     * below the flushed offset, because a restart reads the records after that offset in any case.
+     */
+    public synchronized void writeNeeded(long flushedOffset) throws IOException {
+        if (isUrgent || writtenOffset < flushedOffset) {
+            writePending();
         }
-        final List<ProducerSnapshot> snapshots = List.copyOf(pending.values());
-        for (final ProducerSnapshot snapshot : snapshots) {
+    }
+
+    /** Writes the pending snapshots. */
+    public synchronized void writePending() throws IOException {
+        isUrgent = false;
+        if (pending.isEmpty()) {
+            return;
+        }
+        for (final ProducerSnapshot snapshot : List.copyOf(pending.values())) {
             pending.remove(snapshot.offset());
             write(snapshot);
         }
-        return snapshots.size();
     }
 
     /**
