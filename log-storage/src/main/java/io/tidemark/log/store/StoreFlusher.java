@@ -32,8 +32,8 @@ public final class StoreFlusher {
     /** The write rate of the store from which a burst is absorbed: 64 MiB/s. */
     private static final long BURST_BYTES_PER_MS = (64 << 20) / 1000;
     /**
-     * The estimated rate below which a burst ends. When a window begins, the estimate is only half of the true rate. The
-     * rest of the margin is for short stalls, because one flush ends a log's burst for good.
+     * The estimated rate below which a burst ends. When a window begins, the estimate is only half of the true rate.
+     * The rest of the margin is for short stalls, because one flush ends a log's burst for good.
      */
     private static final long BURST_END_BYTES_PER_MS = BURST_BYTES_PER_MS / 4;
 
