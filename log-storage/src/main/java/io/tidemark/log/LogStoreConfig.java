@@ -48,9 +48,8 @@ import java.util.OptionalInt;
  *     heap. Above it, a log's new segments hold at least an eighth of the log, even if that exceeds its segment size.
  * @param flushBytes unflushed bytes at which maintenance flushes a log, once the oldest of them is 250 ms old; 1 or
  *     more, or {@link LogConfig#UNLIMITED} to flush only rolled segments; default 16 MiB. If the logs below this limit
- *     have 16 times as much together, the largest are flushed. Appends never wait for these flushes. Once the store
- *     is written at 64 MiB/s or more, a log that was not flushed in the 5 s before may wait for up to 5 s. The wait
- *     ends early if the store is written at less than half of that rate.
+ *     have 16 times as much together, the largest are flushed. Appends never wait for these flushes. While the store
+ *     is written at 64 MiB/s or more, a log that was not flushed in the 5 s before may wait for up to 5 s.
  */
 public record LogStoreConfig(
         int mappingsMax,

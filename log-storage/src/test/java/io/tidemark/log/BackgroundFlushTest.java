@@ -178,40 +178,18 @@ class BackgroundFlushTest {
                 LogStore.open(large, config, new SystemFileSystem(), time.epochClock(), time.nanoClock())) {
             final Log log = store.openLog(ORDERS, TOPIC, LogConfig.defaults());
             final List<Integer> flushedAtMs = new ArrayList<>();
-            // 80 MB/s, with a short stall. As in a broker, maintenance runs several times in each window.
-            for (int ms = 0; ms <= 5_500; ms += 50) {
-                final int records = ms == 2_050 || ms == 2_100 ? 0 : 4;
-                for (int i = 0; i < (ms == 0 ? 40 : records); i++) {
+            // 80 MB/s.
+            for (int ms = 0; ms <= 5_750; ms += 250) {
+                for (int i = 0; i < (ms == 0 ? 40 : 20); i++) {
                     log.append(value);
                 }
                 store.maintain();
                 if (log.flushedOffset() == log.logEndOffset()) {
                     flushedAtMs.add(ms);
                 }
-                time.pass(Duration.ofMillis(50));
-            }
-            assertEquals(List.of(5_000, 5_300), flushedAtMs);
-        }
-    }
-
-    @Test
-    @Tag("slow")
-    void shouldFlushSoonAfterABurstHasEnded(@TempDir Path large) {
-        try (LogStore store = LogStore.open(
-                large, LogStoreConfig.defaults(), new SystemFileSystem(), time.epochClock(), time.nanoClock())) {
-            final Log log = store.openLog(ORDERS, TOPIC, LogConfig.defaults());
-            store.maintain();
-            time.pass(Duration.ofMillis(250));
-            for (int i = 0; i < 40; i++) {
-                log.append(new byte[1_000_000]);
-            }
-            final List<Long> flushed = new ArrayList<>();
-            for (int window = 0; window < 3; window++) {
-                store.maintain();
-                flushed.add(log.flushedOffset());
                 time.pass(Duration.ofMillis(250));
             }
-            assertEquals(List.of(0L, 0L, 40L), flushed);
+            assertEquals(List.of(5_000, 5_500), flushedAtMs);
         }
     }
 

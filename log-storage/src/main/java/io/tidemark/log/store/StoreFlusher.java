@@ -29,14 +29,11 @@ public final class StoreFlusher {
      * pay for a shorter burst or a segment that is about to roll.
      */
     private static final long DELAY_MS = 250;
-    /** The write rate of the store from which a burst is absorbed: 64 MiB/s. */
-    private static final long BURST_BYTES_PER_MS = (64 << 20) / 1000;
     /**
-     * The estimated rate below which a burst ends. When a window begins, the estimate is only half of the true rate.
-     * The rest of the margin is for short stalls, because one flush ends a log's burst for good.
+     * The write rate of the store from which a burst is absorbed: 64 MiB/s. The rest of the current window counts as
+     * empty, so only a store that is written at twice this rate is sure to stay in its burst.
      */
-    private static final long BURST_END_BYTES_PER_MS = BURST_BYTES_PER_MS / 4;
-
+    private static final long BURST_BYTES_PER_MS = (64 << 20) / 1000;
     /** The longest burst, and the time without a flush after which a log may have another. */
     private static final long BURST_MS = 5_000;
     /** The store's unflushed bytes that end a burst, in multiples of the limit for one log. */
@@ -150,8 +147,7 @@ public final class StoreFlusher {
             // Drops the bytes of closed logs.
             storeBytes = bytes;
         }
-        final long bytesPerMs = (earlierBytes + windowBytes) / Math.max(2 * WINDOW_MS, nowMs - earlierMs);
-        isBurst = bytesPerMs >= (isBurst ? BURST_END_BYTES_PER_MS : BURST_BYTES_PER_MS)
+        isBurst = (earlierBytes + windowBytes) / Math.max(2 * WINDOW_MS, nowMs - earlierMs) >= BURST_BYTES_PER_MS
                 && storeBytes / BURST_FACTOR < logBytesMax;
     }
 
