@@ -294,6 +294,21 @@ class RestartCostTest {
     }
 
     @Test
+    void shouldWriteALargeSnapshotWithoutAFlush() {
+        append(PER_MIB + 10);
+        store.maintain();
+        for (int producerId = 3; producerId < 200; producerId++) {
+            producers.onBatch(producerId, (short) 0, 0, producerId, producerId + 1L, timestamps.get(producerId));
+        }
+
+        append(PER_MIB);
+        store.maintain();
+
+        assertEquals(0, log.flushedOffset());
+        assertTrue(Files.exists(file(LogFile.SEGMENT).resolveSibling(LogFile.SNAPSHOT.nameAt(2 * PER_MIB - 1))));
+    }
+
+    @Test
     void shouldKeepABoundedNumberOfSnapshots() throws IOException {
         append(100);
         for (int offset = 1; offset < 100; offset++) {
