@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -227,14 +228,20 @@ final class TidemarkCluster implements RunningCluster {
 
         @Override
         public boolean hasFullIsr() {
-            return hasIsrOf(topic, Startup.NODES);
+            return isTrueOfEach(partition -> partition.isr().size() == Startup.NODES);
         }
 
         @Override
         public boolean electPreferred() {
             client.admin().electPreferred(List.of(topic));
-            return client.admin().describeTopic(topic).partitions().stream()
-                    .allMatch(partition -> partition.assignment().get(0) == partition.leader());
+            return isTrueOfEach(partition -> partition.assignment().get(0) == partition.leader());
+        }
+
+        /** A starting broker of release 0.5 may describe only some of the partitions. */
+        private boolean isTrueOfEach(Predicate<PartitionDescription> condition) {
+            List<PartitionDescription> described =
+                    client.admin().describeTopic(topic).partitions();
+            return described.size() == partitions.size() && described.stream().allMatch(condition);
         }
 
         @Override
