@@ -213,7 +213,7 @@ final class ControlPlane
 
     /** Returns whether the broker is registered, knows the cluster and has its roles. */
     boolean isReady() {
-        return metadata.isRead()
+        return state.view().areTopicsKnown()
                 && state.view().areBrokersKnown()
                 && rollbacks.hasWritten()
                 && session.registration() != null

@@ -34,8 +34,6 @@ final class MetadataApplier {
 
     private long receivedInEpoch;
 
-    private boolean isRead;
-
     MetadataApplier(
             ClusterView view,
             StateReader reader,
@@ -124,7 +122,7 @@ final class MetadataApplier {
             return;
         }
         reader.read((states, deleted) -> {
-            isRead = true;
+            view.markTopicsKnown();
             deleted(deleted);
             for (StoredPartition partition : states) {
                 StoredPartition before = view.partition(partition.id());
@@ -163,7 +161,7 @@ final class MetadataApplier {
     int tick(long nowNs) {
         log.brokenReplicas(roles.broken().size());
         int count = moved.tick(nowNs);
-        if (isRead && nowNs - lastUpdateNs >= SILENCE_MAX_NS) {
+        if (view.areTopicsKnown() && nowNs - lastUpdateNs >= SILENCE_MAX_NS) {
             lastUpdateNs = nowNs;
             read();
             count++;
@@ -174,10 +172,6 @@ final class MetadataApplier {
     /** Returns states that the store must still have, unless later ones have replaced them. */
     List<StoredPartition> trustedStates() {
         return roles.isSuspended() ? List.of() : view.states();
-    }
-
-    boolean isRead() {
-        return isRead;
     }
 
     void close() {

@@ -34,6 +34,7 @@ public final class ClusterImage {
     private final Map<PartitionId, String> offlineReasons;
 
     private final Set<UUID> deleted;
+    private final boolean isLoading;
 
     private ClusterImage(Builder builder) {
         clusterId = builder.clusterId;
@@ -45,6 +46,7 @@ public final class ClusterImage {
         partitions = builder.partitions;
         offlineReasons = builder.offlineReasons;
         deleted = builder.deleted;
+        isLoading = builder.isLoading;
     }
 
     public static ClusterImage empty(String clusterId) {
@@ -63,6 +65,16 @@ public final class ClusterImage {
     /** Returns the highest known controller epoch, or 0. */
     public long controllerEpoch() {
         return controllerEpoch;
+    }
+
+    /** Returns whether the broker has yet to read the store, so that any broker, topic or partition may be missing. */
+    public boolean isLoading() {
+        return isLoading;
+    }
+
+    /** Returns whether a topic may exist although it is missing here. New topics arrive from the controller. */
+    public boolean mayLackTopics() {
+        return isLoading || controllerBroker == NO_CONTROLLER;
     }
 
     public NavigableMap<Integer, BrokerRegistration> brokers() {
@@ -136,6 +148,7 @@ public final class ClusterImage {
         private Map<UUID, List<Optional<VersionedState>>> partitions = Map.of();
         private Map<PartitionId, String> offlineReasons = Map.of();
         private Set<UUID> deleted = Set.of();
+        private boolean isLoading;
         private @Nullable NavigableMap<String, TopicState> newTopics;
         private @Nullable Map<UUID, List<Optional<VersionedState>>> newPartitions;
 
@@ -153,11 +166,17 @@ public final class ClusterImage {
             partitions = image.partitions;
             offlineReasons = image.offlineReasons;
             deleted = image.deleted;
+            isLoading = image.isLoading;
         }
 
         /** Takes an immutable map; see {@link ClusterImage#offlineReasons}. */
         public Builder offlineReasons(Map<PartitionId, String> reasons) {
             offlineReasons = reasons;
+            return this;
+        }
+
+        public Builder loading(boolean isLoading) {
+            this.isLoading = isLoading;
             return this;
         }
 

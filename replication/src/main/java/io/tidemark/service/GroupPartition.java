@@ -298,7 +298,7 @@ final class GroupPartition {
             load(nowNs);
         } else if (nowMs() >= coordinator.deadlineMs()) {
             ClusterImage image = context.image().get();
-            boolean isCurrent = image.controllerBroker() != ClusterImage.NO_CONTROLLER && replica.hasLease();
+            boolean isCurrent = !image.mayLackTopics() && replica.hasLease();
             coordinator.onTime(
                     nowMs(), topicId -> !isCurrent || image.topic(topicId).isPresent());
         }

@@ -166,7 +166,7 @@ final class LeaderRequests {
     private boolean isDeleted(Call call, long nowNs) {
         ClusterImage image = context.image().get();
         UUID topicId = call.request.partition().topicId();
-        if (image.topic(topicId).isPresent() || image.controllerBroker() == ClusterImage.NO_CONTROLLER) {
+        if (image.topic(topicId).isPresent() || image.mayLackTopics()) {
             call.missingSinceNs = Long.MAX_VALUE;
             return image.isDeleted(topicId);
         }

@@ -2,20 +2,27 @@ package io.tidemark.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.client.BrokersUnreachableException;
 import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
 import io.tidemark.coordination.AccessDeniedException;
+import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.FreePorts;
+import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.Watch;
+import io.tidemark.coordination.WatchListener;
 import io.tidemark.coordination.fixture.LinkProxy;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.transport.http.HttpAddress;
 import io.tidemark.transport.http.RawHttp;
 import io.tidemark.wire.FrameDescriptor;
@@ -28,6 +35,7 @@ import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -203,6 +211,63 @@ final class ReadinessTest {
             awaitReady(broker);
             assertProbes(broker, "200 RUNNING", "200 READY");
         }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldDescribeNoClusterBeforeItHasReadTheTopics() {
+        int port = FreePorts.next();
+        String address = "127.0.0.1:" + port;
+        BrokerConfig config = SingleBroker.config(root).port(port).build();
+        ClientConfig impatient =
+                ClientConfig.builder().connectTimeout(Duration.ofSeconds(1)).build();
+        CompletableFuture<Void> release = new CompletableFuture<>();
+        try (LocalStore store = LocalStore.create();
+                Coordination real = store.connect(CoordinationConfig.defaults())) {
+            try (Broker first = Broker.start(config, real)) {
+                first.client().admin().createTopic("t", 3, 1);
+            }
+            CompletableFuture<Broker> starting =
+                    CompletableFuture.supplyAsync(() -> Broker.start(config, withTopicsHeld(release, real)));
+            try {
+                Cluster.await("the read of the topics", () -> release.getNumberOfDependents() > 0);
+                assertThrows(
+                        BrokersUnreachableException.class,
+                        () -> Client.connect(address, impatient).close());
+
+                release.complete(null);
+                try (Client client = Client.connect(address)) {
+                    assertEquals(List.of("t"), client.admin().listTopics());
+                    assertEquals(
+                            3, client.admin().describeTopic("t").partitions().size());
+                }
+            } finally {
+                release.complete(null);
+                starting.join().close();
+            }
+        }
+    }
+
+    private static Coordination withTopicsHeld(CompletableFuture<Void> release, Coordination real) {
+        return proxy(Coordination.class, (client, method, arguments) -> {
+            if (!method.getName().equals("watch") || !arguments[0].equals(MetadataKeys.TOPICS)) {
+                return method.invoke(real, arguments);
+            }
+            WatchListener listener = (WatchListener) arguments[1];
+            return real.watch(MetadataKeys.TOPICS, new WatchListener() {
+                private CompletableFuture<Void> previous = release;
+
+                @Override
+                public void onSnapshot(Listing state) {
+                    previous = previous.thenRun(() -> listener.onSnapshot(state));
+                }
+
+                @Override
+                public void onChanges(List<Change> changes, long revision) {
+                    previous = previous.thenRun(() -> listener.onChanges(changes, revision));
+                }
+            });
+        });
     }
 
     private static Coordination interruptedBy(AtomicReference<Throwable> cause, Coordination real) {

@@ -24,6 +24,7 @@ import io.tidemark.partition.StateVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionException;
@@ -178,5 +179,20 @@ class SmallPartsTest {
 
     private static Entry entry(Key key, byte[] value) {
         return new Entry(key, value, new Version(1, 2, 3), OptionalLong.empty());
+    }
+
+    @Test
+    void shouldNotTakeAKnownControllerForKnownTopics() {
+        ClusterView view = new ClusterView();
+        assertTrue(view.image().isLoading());
+        view.cluster("c");
+        view.brokers(Map.of());
+        view.controller(1, 1);
+        view.publish();
+        assertTrue(view.image().mayLackTopics());
+
+        view.markTopicsKnown();
+        view.publish();
+        assertFalse(view.image().mayLackTopics());
     }
 }

@@ -37,13 +37,15 @@ public final class ClusterView {
     private final OfflineReasons offline = new OfflineReasons();
     private Map<Integer, KnownBroker> brokers = new TreeMap<>();
     private boolean areBrokersKnown;
+    private boolean areTopicsKnown;
     private boolean isDirty;
     private int controllerBroker = ClusterImage.NO_CONTROLLER;
     private long controllerEpoch;
     private Set<Replica> suspected = Set.of();
     private Set<Replica> unreachable = Set.of();
     private volatile List<Replica> unheard = List.of();
-    private volatile ClusterImage image = ClusterImage.empty("");
+    private volatile ClusterImage image =
+            ClusterImage.empty("").toBuilder().loading(true).build();
 
     /** Returns the last published snapshot. */
     public ClusterImage image() {
@@ -54,6 +56,7 @@ public final class ClusterView {
     public void cluster(String clusterId) {
         if (!image.clusterId().equals(clusterId)) {
             image = ClusterImage.empty(clusterId).toBuilder()
+                    .loading(true)
                     .deleted(deleted.all())
                     .build();
             unpublished.putAll(states);
@@ -89,6 +92,16 @@ public final class ClusterView {
         unpublished.clear();
         isDirty = true;
         repaired.forEach(this::apply);
+    }
+
+    /** Records that the next image has all topics and states of the store. */
+    public void markTopicsKnown() {
+        isDirty |= !areTopicsKnown;
+        areTopicsKnown = true;
+    }
+
+    public boolean areTopicsKnown() {
+        return areTopicsKnown;
     }
 
     /** Returns whether the registrations have been read at least once. */
@@ -251,6 +264,7 @@ public final class ClusterView {
             return false;
         }
         ClusterImage.Builder next = image.toBuilder();
+        next.loading(!areBrokersKnown || !areTopicsKnown);
         next.controller(controllerBroker, controllerEpoch);
         Map<Integer, BrokerRegistration> registered = registrations();
         next.brokers(registered);

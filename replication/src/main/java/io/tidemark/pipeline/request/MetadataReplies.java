@@ -33,8 +33,10 @@ final class MetadataReplies {
     static void encode(
             MessageWriter writer, MetadataRequestDecoder request, ClusterImage image, @Nullable Caller caller) {
         MetadataReplyEncoder reply = writer.metadataReply();
+        // Clients of every version then discard the reply, and ask the next broker.
+        ErrorCode code = image.isLoading() ? ErrorCode.BACK_PRESSURE : ErrorCode.NONE;
         reply.correlationId(request.correlationId())
-                .code(ErrorCode.NONE.code())
+                .code(code.code())
                 .controllerBroker(image.controllerBroker())
                 .controllerEpoch(image.controllerEpoch());
         MetadataReplyEncoder.BrokersEncoder brokers =
@@ -87,9 +89,7 @@ final class MetadataReplies {
             ClusterImage image,
             int version) {
         if (topic == null) {
-            // Until a controller is known the topics may not be loaded, so the topic might exist.
-            boolean isIncomplete = image.controllerBroker() == ClusterImage.NO_CONTROLLER;
-            ErrorCode code = isIncomplete ? ErrorCode.COORDINATION_LOST : ErrorCode.UNKNOWN_TOPIC;
+            ErrorCode code = image.mayLackTopics() ? ErrorCode.COORDINATION_LOST : ErrorCode.UNKNOWN_TOPIC;
             encodeFailure(topics, name, code);
             return;
         }

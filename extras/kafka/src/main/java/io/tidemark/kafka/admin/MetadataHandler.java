@@ -116,8 +116,7 @@ public final class MetadataHandler implements ApiHandler<MetadataRequestData> {
                     create(name);
                 }
             } else {
-                // Until a controller is known, the topics may not be loaded.
-                boolean mayExist = image.controllerBroker() == ClusterImage.NO_CONTROLLER;
+                boolean mayExist = image.mayLackTopics();
                 errorIfMissing.put(name, mayExist ? Errors.LEADER_NOT_AVAILABLE : Errors.UNKNOWN_TOPIC_OR_PARTITION);
             }
         }

@@ -171,7 +171,7 @@ public final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestDa
                         || ids.stream().allMatch(image::isDeleted));
         ImageWait.until(broker, call, knowsAll, () -> {
             ClusterImage image = broker.image();
-            boolean isInDoubt = image.controllerBroker() == ClusterImage.NO_CONTROLLER && !knowsAll.test(image);
+            boolean isInDoubt = image.mayLackTopics() && !knowsAll.test(image);
             done.accept(
                     isInDoubt
                             ? failure(query, Errors.COORDINATOR_LOAD_IN_PROGRESS)
