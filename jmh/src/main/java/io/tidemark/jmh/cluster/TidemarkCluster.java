@@ -160,13 +160,18 @@ final class TidemarkCluster implements RunningCluster {
                 .durability(isFsynced ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED);
         load.topicSettings().forEach(created::setting);
         client.admin().createTopic(created.build());
-        Startup.await("a full ISR", () -> hasIsrOf(topic, load.replicas()));
+        Startup.await(
+                "a full ISR",
+                () -> isTrueOfEach(
+                        topic, load.partitions(), partition -> partition.isr().size() == load.replicas()));
         return new NativeSender(topic, load, onCommit);
     }
 
-    private boolean hasIsrOf(String topic, int replicas) {
-        return client.admin().describeTopic(topic).partitions().stream()
-                .allMatch(partition -> partition.isr().size() == replicas);
+    /** A broker of release 0.5 may describe only some of the partitions. */
+    private boolean isTrueOfEach(String topic, int count, Predicate<PartitionDescription> condition) {
+        List<PartitionDescription> described =
+                client.admin().describeTopic(topic).partitions();
+        return described.size() == count && described.stream().allMatch(condition);
     }
 
     private final class NativeSender implements TopicSender {
@@ -228,20 +233,17 @@ final class TidemarkCluster implements RunningCluster {
 
         @Override
         public boolean hasFullIsr() {
-            return isTrueOfEach(partition -> partition.isr().size() == Startup.NODES);
+            return isTrueOfEach(
+                    topic, partitions.size(), partition -> partition.isr().size() == Startup.NODES);
         }
 
         @Override
         public boolean electPreferred() {
             client.admin().electPreferred(List.of(topic));
-            return isTrueOfEach(partition -> partition.assignment().get(0) == partition.leader());
-        }
-
-        /** A starting broker of release 0.5 may describe only some of the partitions. */
-        private boolean isTrueOfEach(Predicate<PartitionDescription> condition) {
-            List<PartitionDescription> described =
-                    client.admin().describeTopic(topic).partitions();
-            return described.size() == partitions.size() && described.stream().allMatch(condition);
+            return isTrueOfEach(
+                    topic,
+                    partitions.size(),
+                    partition -> partition.assignment().get(0) == partition.leader());
         }
 
         @Override
