@@ -194,6 +194,27 @@ class BackgroundFlushTest {
     }
 
     @Test
+    @Tag("slow")
+    void shouldFlushSoonAfterABurstHasEnded(@TempDir Path large) {
+        try (LogStore store = LogStore.open(
+                large, LogStoreConfig.defaults(), new SystemFileSystem(), time.epochClock(), time.nanoClock())) {
+            final Log log = store.openLog(ORDERS, TOPIC, LogConfig.defaults());
+            store.maintain();
+            time.pass(Duration.ofMillis(250));
+            for (int i = 0; i < 40; i++) {
+                log.append(new byte[1_000_000]);
+            }
+            final List<Long> flushed = new ArrayList<>();
+            for (int window = 0; window < 3; window++) {
+                store.maintain();
+                flushed.add(log.flushedOffset());
+                time.pass(Duration.ofMillis(250));
+            }
+            assertEquals(List.of(0L, 0L, 40L), flushed);
+        }
+    }
+
+    @Test
     void shouldFlushOnlyRolledSegmentsWithoutALimit() {
         try (LogStore store = open("data", disk, LogConfig.UNLIMITED)) {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);
