@@ -231,9 +231,13 @@ final class ReadinessTest {
                     CompletableFuture.supplyAsync(() -> Broker.start(config, withTopicsHeld(release, real)));
             try {
                 Cluster.await("the read of the topics", () -> release.getNumberOfDependents() > 0);
-                assertThrows(
-                        BrokersUnreachableException.class,
-                        () -> Client.connect(address, impatient).close());
+                Cluster.await(
+                        "an error that names the start",
+                        () -> assertThrows(
+                                        BrokersUnreachableException.class,
+                                        () -> Client.connect(address, impatient).close())
+                                .getMessage()
+                                .contains("still starting"));
 
                 release.complete(null);
                 try (Client client = Client.connect(address)) {

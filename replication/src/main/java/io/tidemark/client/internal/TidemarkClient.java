@@ -32,6 +32,7 @@ import io.tidemark.transport.HostMemory;
 import io.tidemark.transport.LoginTransport;
 import io.tidemark.transport.PortProbe;
 import io.tidemark.transport.TransportFactory;
+import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -155,6 +156,12 @@ public final class TidemarkClient implements Client {
                     || e instanceof AuthenticationException
                     || e.getCause() instanceof InterruptedException) {
                 throw e;
+            }
+            if (e.reason() == ErrorCode.BACK_PRESSURE) {
+                throw new BrokersUnreachableException("the brokers are still starting or are busy: addresses="
+                        + addresses + ", connectTimeoutMs="
+                        + config.connectTimeout().toMillis()
+                        + "; try again, and if this lasts, check the brokers' logs and the coordination service");
             }
             final String failures = agent.inspect(() -> context.connections().failures());
             throw new BrokersUnreachableException("no broker replied: addresses=" + addresses + ", connectTimeoutMs="
