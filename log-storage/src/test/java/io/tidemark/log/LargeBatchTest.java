@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Batches that are written without preallocation. */
+/** Batches that are written with little or no preallocation. */
 @Tag("windows")
 class LargeBatchTest {
     private static final String LARGE = "x".repeat(100_000);
@@ -70,6 +70,21 @@ class LargeBatchTest {
             }
             assertTrue(disk.writtenBytes() < log.sizeBytes() + 10_000, "writtenBytes=" + disk.writtenBytes());
             assertThrows(DiskFullException.class, () -> append(log, 0, LARGE));
+        }
+    }
+
+    @Test
+    void shouldKeepFewZerosAheadOfMediumBatches() {
+        try (LogStore store = open("live")) {
+            final Log log = store.openLog(new TopicPartition("orders", 0), new UUID(4, 2), LogConfig.defaults());
+            long aheadMax = 0;
+            while (log.sizeBytes() < 20 << 20) {
+                append(log, 0, "x".repeat(16_000));
+                store.maintain();
+                // Each byte of the log was first written as a zero.
+                aheadMax = Math.max(aheadMax, disk.writtenBytes() - 2 * log.sizeBytes());
+            }
+            assertTrue(aheadMax > 2 << 20 && aheadMax < 5 << 20, "aheadMax=" + aheadMax);
         }
     }
 

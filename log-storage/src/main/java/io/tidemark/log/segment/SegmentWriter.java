@@ -85,6 +85,11 @@ public final class SegmentWriter {
     private static final int LARGE_STEP = 256 * 1024;
 
     private static final int LARGE_STEP_STALLS_MIN = 8;
+    /**
+     * The largest extent of a replica that writes through the channel. Its appends wait for the file's lock while the
+     * zeros are written, and each background fsync writes the zeros too.
+     */
+    private static final int CHANNEL_EXTENT_MAX = 2 << 20;
 
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, BIG_ENDIAN);
     private static final ByteBuffer ZEROS =
@@ -229,6 +234,12 @@ public final class SegmentWriter {
         settings.reserve().files().growTo(settings.logBytes() + end - initialSize - PAGE);
     }
 
+    private int extentMax() {
+        return pattern.isStoring() || settings.storesAllSizes() || settings.isGathering()
+                ? settings.extentMax()
+                : Math.min(settings.extentMax(), CHANNEL_EXTENT_MAX);
+    }
+
     /** A small log preallocates no more than it holds. */
     private int extentMin() {
         return (int) Math.min(settings.extentMin(), roundedUp(Math.max(Math.max(1, allocated), settings.logBytes())));
@@ -333,11 +344,11 @@ public final class SegmentWriter {
         if (stopped
                 || !pattern.isFilling()
                 || used == 0
-                || from - used >= Math.min(settings.extentMax(), (from - initialSize + 1) / 2)
+                || from - used >= Math.min(extentMax(), (from - initialSize + 1) / 2)
                 || (from >= newest.limit() && !mapAhead(used))) {
             return 0;
         }
-        final long extent = Math.max(extentMin(), Math.min(settings.extentMax(), from - initialSize));
+        final long extent = Math.max(extentMin(), Math.min(extentMax(), from - initialSize));
         final int to = (int) Math.min(newest.limit(), roundedUp(from + extent));
         if (!settings.reserve().tryTake(to - (long) from)) {
             // Not an error: there is still room, and an append requests a smaller extent.
