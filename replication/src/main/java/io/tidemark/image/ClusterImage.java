@@ -31,6 +31,9 @@ public final class ClusterImage {
     private final NavigableMap<String, TopicState> topics;
     private final Map<UUID, TopicState> topicsById;
     private final Map<UUID, List<Optional<VersionedState>>> partitions;
+    /** For each topic that has gained partitions, its {@link #completePartitions} before the latest addition. */
+    private final Map<UUID, Integer> earlierCounts;
+
     private final Map<PartitionId, String> offlineReasons;
 
     private final Set<UUID> deleted;
@@ -44,6 +47,7 @@ public final class ClusterImage {
         topics = builder.topics;
         topicsById = builder.topicsById;
         partitions = builder.partitions;
+        earlierCounts = builder.earlierCounts;
         offlineReasons = builder.offlineReasons;
         deleted = builder.deleted;
         isLoading = builder.isLoading;
@@ -104,6 +108,21 @@ public final class ClusterImage {
         return states == null || id.partition() >= states.size() ? Optional.empty() : states.get(id.partition());
     }
 
+    /**
+     * Returns the latest partition count of the topic for which all states are known, or 0 if there is none. The states
+     * of many new partitions arrive in several updates, and a producer must not hash keys by a count in between.
+     */
+    public int completePartitions(TopicState topic) {
+        long known = partitions.getOrDefault(topic.topicId(), List.of()).stream()
+                .takeWhile(Optional::isPresent)
+                .count();
+        if (known >= topic.partitions()) {
+            return topic.partitions();
+        }
+        int earlier = earlierCounts.getOrDefault(topic.topicId(), 0);
+        return known >= earlier ? earlier : 0;
+    }
+
     /** Returns the reason of each partition for which no leader can be elected. */
     public Map<PartitionId, String> offlineReasons() {
         return offlineReasons;
@@ -146,6 +165,8 @@ public final class ClusterImage {
         private NavigableMap<String, TopicState> topics = Collections.emptyNavigableMap();
         private Map<UUID, TopicState> topicsById = Map.of();
         private Map<UUID, List<Optional<VersionedState>>> partitions = Map.of();
+        private final Map<UUID, Integer> earlierCounts = new HashMap<>();
+        private final @Nullable ClusterImage base;
         private Map<PartitionId, String> offlineReasons = Map.of();
         private Set<UUID> deleted = Set.of();
         private boolean isLoading;
@@ -154,6 +175,7 @@ public final class ClusterImage {
 
         private Builder(String clusterId) {
             this.clusterId = clusterId;
+            base = null;
         }
 
         private Builder(ClusterImage image) {
@@ -164,6 +186,8 @@ public final class ClusterImage {
             topics = image.topics;
             topicsById = image.topicsById;
             partitions = image.partitions;
+            earlierCounts.putAll(image.earlierCounts);
+            base = image;
             offlineReasons = image.offlineReasons;
             deleted = image.deleted;
             isLoading = image.isLoading;
@@ -207,6 +231,10 @@ public final class ClusterImage {
                 newTopics = changed;
             }
             changed.put(topic.name(), topic);
+            TopicState before = topicsById.get(topic.topicId());
+            if (base != null && before != null && before.partitions() < topic.partitions()) {
+                earlierCounts.put(topic.topicId(), base.completePartitions(before));
+            }
             return this;
         }
 
@@ -219,6 +247,7 @@ public final class ClusterImage {
                     newPartitions == null ? new HashMap<>(partitions) : newPartitions;
             newPartitions = states;
             states.remove(topicId);
+            earlierCounts.remove(topicId);
             return this;
         }
 

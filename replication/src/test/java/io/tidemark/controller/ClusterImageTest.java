@@ -87,6 +87,34 @@ class ClusterImageTest {
     }
 
     @Test
+    void shouldReportOnlyPartitionCountsThatTheTopicHasHad() {
+        TopicState four = TOPIC.withPartitions(4);
+        TopicState six = four.withPartitions(6);
+        List<TopicState> updates = List.of(TOPIC, TOPIC, four, six, six, six);
+        ClusterImage image = ClusterImage.empty("c");
+        List<Integer> counts = new ArrayList<>();
+        for (int number = 0; number < updates.size(); number++) {
+            image = withState(image.toBuilder(), updates.get(number), number);
+            counts.add(image.completePartitions(updates.get(number)));
+        }
+        assertEquals(List.of(0, 2, 2, 2, 2, 6), counts);
+
+        TopicState eight = six.withPartitions(8);
+        assertEquals(6, withState(image.toBuilder(), eight, 7).completePartitions(eight));
+        // A repair replaces all states.
+        assertEquals(
+                0,
+                withState(image.toBuilder().remove(TOPIC.topicId()), eight, 0).completePartitions(eight));
+    }
+
+    private static ClusterImage withState(ClusterImage.Builder image, TopicState topic, int number) {
+        VersionedState state = new VersionedState(STATE, new StateVersion(1, 2, 3));
+        return image.topic(topic)
+                .partition(new PartitionId(topic.topicId(), number), state)
+                .build();
+    }
+
+    @Test
     void shouldRejectImpossibleRegistrations() {
         assertThrows(IllegalArgumentException.class, () -> Fixtures.broker(1, 5, 6));
         assertThrows(IllegalArgumentException.class, () -> Fixtures.broker(-1, 5, 5));

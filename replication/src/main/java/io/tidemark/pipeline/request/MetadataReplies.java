@@ -4,7 +4,6 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.GrowthScope;
 import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -93,26 +92,23 @@ final class MetadataReplies {
             encodeFailure(topics, name, code);
             return;
         }
+        int count = image.completePartitions(topic);
+        if (count == 0) {
+            encodeFailure(topics, name, ErrorCode.BACK_PRESSURE);
+            return;
+        }
         topics.code(ErrorCode.NONE.code())
                 .topicIdHigh(topic.topicId().getMostSignificantBits())
                 .topicIdLow(topic.topicId().getLeastSignificantBits());
         List<PartitionId> ids = new ArrayList<>();
-        List<PartitionState> states = new ArrayList<>();
-        for (int number = 0; number < topic.partitions(); number++) {
-            PartitionId id = new PartitionId(topic.topicId(), number);
-            VersionedState state = image.partition(id).orElse(null);
-            if (state == null) {
-                // Clients need contiguous partitions from 0. The rest appear in a later reply.
-                break;
-            }
-            ids.add(id);
-            states.add(state.state());
-        }
-        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder partitions = topics.partitionsCount(ids.size());
+        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder partitions = topics.partitionsCount(count);
         boolean isGrowing = false;
-        for (int i = 0; i < ids.size(); i++) {
-            isGrowing |= topic.lacksReplicas(i, states.get(i));
-            encode(partitions.next(), ids.get(i).partition(), states.get(i));
+        for (int number = 0; number < count; number++) {
+            PartitionId id = new PartitionId(topic.topicId(), number);
+            PartitionState state = image.partition(id).orElseThrow().state();
+            ids.add(id);
+            isGrowing |= topic.lacksReplicas(number, state);
+            encode(partitions.next(), number, state);
         }
         Map<String, String> config = topic.config().toMap();
         // Older clients would report the entry as a setting of the topic.

@@ -397,10 +397,13 @@ public final class ClientAdmin implements Admin {
         if (code == ErrorCode.AUTHORIZATION_FAILED) {
             throw context.metadata().denial(Right.DESCRIBE, ResourceType.TOPIC, name);
         }
+        final String cause = code == ErrorCode.BACK_PRESSURE
+                ? "the broker lacks the state of a partition; try again, and if this lasts, read the broker's log"
+                : code.text();
         throw code == ErrorCode.UNKNOWN_TOPIC
                 ? new UnknownTopicException("unknown topic: topic=" + name + "; check its name"
                         + context.agent().cluster().warning())
-                : new TidemarkException(code, "cannot describe topic: topic=" + name + ", cause=" + code.text(), null);
+                : new TidemarkException(code, "cannot describe topic: topic=" + name + ", cause=" + cause, null);
     }
 
     @Override

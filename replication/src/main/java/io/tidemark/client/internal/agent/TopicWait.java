@@ -89,8 +89,8 @@ final class TopicWait {
         if (over) {
             result.completeExceptionally(new TidemarkException(
                     ErrorCode.REQUEST_TIMED_OUT,
-                    "timed out waiting for topic metadata: topic=" + topic + "; check that brokers are running"
-                            + cluster.warning(),
+                    "timed out waiting for topic metadata: topic=" + topic
+                            + "; check that brokers are running, and read their logs" + cluster.warning(),
                     null));
             return true;
         }
