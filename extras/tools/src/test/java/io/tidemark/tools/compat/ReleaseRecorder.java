@@ -20,7 +20,8 @@ final class ReleaseRecorder {
                     TEXT_FILES,
                     CLUSTERS,
                     List.of("access", "standalone", "settings", "named", "archive", "history", "backups", "features"),
-                    List.of("embedded", "members", "transactions", "digests", "dead-letters", "postgres"))
+                    List.of("embedded", "members", "transactions", "digests", "dead-letters", "postgres"),
+                    List.of("sessions", "repair", "retention"))
             .flatMap(List::stream)
             .toList();
     private static final List<String> KILLED = List.of("killed", "settings", "named", "archive", "transactions");
@@ -64,6 +65,9 @@ final class ReleaseRecorder {
             case "clean", "killed", "zookeeper" ->
                 runCluster(directory, name, () -> new SampleCluster(directory, name.equals("zookeeper")));
             case "postgres" -> runOnPostgres(directory, scratch);
+            case "sessions" -> SampleSessions.write(directory, scratch);
+            case "repair" -> SampleRepair.write(directory, scratch);
+            case "retention" -> SampleRetention.write(directory);
             case "access" -> SampleAccess.write(directory, scratch);
             case "standalone" -> SampleStandalone.write(directory);
             case "settings" -> SampleSettings.write(directory);
@@ -139,8 +143,7 @@ final class ReleaseRecorder {
             Client client = cluster.start();
             SampleCluster.awaitFullIsr(client);
             count += SampleCluster.produce(client);
-            Files.write(directory.resolve("topics.txt"), SampleCluster.topics(client));
-            Files.write(directory.resolve("records.txt"), SampleCluster.records(client, count));
+            SampleCluster.writeExpected(client, directory, count);
             SampleGroups.leaveAMemberRunning(client);
             Files.write(directory.resolve("groups.txt"), SampleGroups.describe(client));
             Files.write(directory.resolve("table.txt"), SampleTable.read(client));
@@ -172,8 +175,7 @@ final class ReleaseRecorder {
             SampleCluster.createTopics(client);
             int count = 1 + SampleCluster.produce(client);
             SampleMachine.write(client, directory);
-            Files.write(directory.resolve("topics.txt"), SampleCluster.topics(client));
-            Files.write(directory.resolve("records.txt"), SampleCluster.records(client, count));
+            SampleCluster.writeExpected(client, directory, count);
         }
     }
 

@@ -10,6 +10,7 @@ import io.tidemark.watchdog.OptionalProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -57,6 +58,25 @@ class ReleasedDataTest {
             database.load(directory);
             assertServesEveryRecordAndAcceptsMore(release, new SampleCluster(directory, database.uri()));
         }
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @EnumSource(from = "SIXTH")
+    void shouldEndTheSessionInACopyOfPostgres(ReleasedFiles release, @TempDir Path scratch) throws Exception {
+        OptionalProgram.require(LocalPostgres.program().map(Path::toString).orElse("postgres"), LocalPostgres.ADVICE);
+        release.extract("sessions", directory);
+        List<String> durable = new ArrayList<>(expected("live-entries.txt"));
+        assertTrue(durable.removeIf(entry -> entry.matches("(/brokers/ids/1|/controller) .*")));
+        try (SamplePostgres database = new SamplePostgres(scratch)) {
+            database.load(directory);
+            try (SampleCluster cluster = new SampleCluster(directory, database.uri())) {
+                // The token belongs to another server, so no read may return the original's registration.
+                assertEquals(durable, cluster.entries());
+                SampleCluster.assertServesAndContinues(SampleSessions.start(cluster), directory, SampleSessions.TOPIC);
+            }
+        }
+        SampleCluster.assertNothingWasQuarantined(directory);
     }
 
     /** Closes the cluster. */

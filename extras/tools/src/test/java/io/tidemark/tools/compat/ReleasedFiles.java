@@ -15,7 +15,8 @@ enum ReleasedFiles {
     SECOND("81ed3083"),
     THIRD("99287f3b"),
     FOURTH("3d9007b3"),
-    FIFTH("a8016c0d");
+    FIFTH("a8016c0d"),
+    SIXTH("e42eb1bf");
 
     static final ReleasedFiles NEWEST = values()[values().length - 1];
 

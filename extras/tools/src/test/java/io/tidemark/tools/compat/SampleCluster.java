@@ -2,6 +2,7 @@ package io.tidemark.tools.compat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
@@ -38,13 +39,14 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.agrona.CloseHelper;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.jspecify.annotations.Nullable;
 
-/** Three brokers and their coordination service in one directory, driven through the released API only. */
+/** Up to three brokers and their coordination service in one directory, driven through the released API only. */
 final class SampleCluster implements AutoCloseable {
     /** A topic on broker 1 alone that holds one batch. */
     static final String SINGLE = "single";
@@ -80,27 +82,38 @@ final class SampleCluster implements AutoCloseable {
         closers.push(coordination::close);
     }
 
-    /** Starts the brokers and returns a client, which is closed with the cluster. */
+    /** Starts three brokers and returns a client, which is closed with the cluster. */
     Client start() {
         for (int id = 1; id <= 3; id++) {
-            Broker broker = Broker.start(
-                    BrokerConfig.builder()
-                            .brokerId(id)
-                            .dataDirectory(directory.resolve("broker-" + id))
-                            .coordination("local:")
-                            .port(0)
-                            .lanes(1)
-                            .rack("rack-" + id)
-                            .segmentBytes(4096)
-                            .batchBytesMax(2048)
-                            .indexIntervalBytes(512)
-                            .retentionAge(LogConfig.FOREVER)
-                            .sessionTtl(Duration.ofSeconds(10))
-                            .build(),
-                    coordination);
-            brokers.add(broker);
-            closers.push(broker::close);
+            start(id, UnaryOperator.identity());
         }
+        return connect();
+    }
+
+    /** Starts one broker. The brokers stop in the reverse order of their starts. */
+    void start(int id, UnaryOperator<BrokerConfig.Builder> changes) {
+        BrokerConfig.Builder config = BrokerConfig.builder()
+                .brokerId(id)
+                .dataDirectory(directory.resolve("broker-" + id))
+                .coordination("local:")
+                .port(0)
+                .lanes(1)
+                .rack("rack-" + id)
+                .segmentBytes(4096)
+                .batchBytesMax(2048)
+                .indexIntervalBytes(512)
+                .retentionAge(LogConfig.FOREVER)
+                .sessionTtl(Duration.ofSeconds(10));
+        Broker broker = Broker.start(changes.apply(config).build(), coordination);
+        brokers.add(broker);
+        closers.push(broker::close);
+    }
+
+    /** Waits for the started brokers and returns a client, which is closed with the cluster. */
+    Client connect() {
+        Await.until(
+                () -> "running brokers: " + brokers.stream().map(Broker::state).toList(),
+                () -> brokers.stream().allMatch(broker -> broker.state().isRunning()));
         Client client = Client.connect(address());
         closers.push(client::close);
         Await.until(
@@ -159,6 +172,34 @@ final class SampleCluster implements AutoCloseable {
             }
         }
         return count;
+    }
+
+    /** Sends each value as a batch of its own. */
+    static void send(Client client, String topic, String... values) {
+        try (Producer producer = client.producer()) {
+            for (String value : values) {
+                Await.value(producer.send(topic, null, value.getBytes(UTF_8)));
+            }
+        }
+    }
+
+    /** Checks the files that {@link #writeExpected} wrote, and that the topic accepts a further record. */
+    static void assertServesAndContinues(Client client, Path directory, String topic) throws IOException {
+        List<String> records = Files.readAllLines(directory.resolve("records.txt"));
+        assertEquals(records, records(client, records.size()));
+        assertEquals(Files.readAllLines(directory.resolve("topics.txt")), topics(client));
+
+        send(client, topic, "further");
+
+        List<String> all = records(client, records.size() + 1);
+        assertEquals(records.size() + 1, all.size());
+        assertTrue(all.containsAll(records));
+    }
+
+    /** Writes the topics, and this many records. */
+    static void writeExpected(Client client, Path directory, int count) throws IOException {
+        Files.write(directory.resolve("topics.txt"), topics(client));
+        Files.write(directory.resolve("records.txt"), records(client, count));
     }
 
     /** Describes every topic and partition, leaving out what an election changes. */
