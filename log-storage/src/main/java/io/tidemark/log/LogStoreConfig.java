@@ -25,7 +25,8 @@ import java.util.OptionalInt;
  * @param checkpointInterval minimum time between checkpoints that advance recovery points, 0 or more; default 5 s. A
  *     stale recovery point lengthens recovery but loses no data.
  * @param retentionInterval maximum time between retention checks, 0 or more; default 30 s. A check runs earlier when a
- *     log outgrows its {@code retentionBytes}, or the logs have grown by a sixteenth of {@code bytesMax}.
+ *     log with records is opened or outgrows its {@code retentionBytes}, after a check that has rolled or deleted a
+ *     segment, or when the logs have grown by a sixteenth of {@code bytesMax}.
  * @param bytesMax maximum total size of all open logs; default {@link LogConfig#UNLIMITED}. Above it, compacted
  *     logs are compacted, and then the oldest closed segments of logs with limited retention are deleted, with a
  *     warning. If the other logs alone exceed it, the largest topic with unlimited retention loses segments, down to

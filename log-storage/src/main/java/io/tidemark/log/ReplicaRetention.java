@@ -4,6 +4,8 @@ import io.tidemark.log.clean.LogRetention;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.retention.Eviction;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.state.LogContext;
@@ -11,6 +13,7 @@ import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.write.ActiveSegment;
 import java.io.IOException;
+import java.util.function.Supplier;
 import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +48,14 @@ public final class ReplicaRetention {
         return context.callbacks().sizeLimit().bytesMax();
     }
 
+    /**
+     * Sets what tells the longest retention of the partition's other replicas. Any thread calls it. Whatever this log
+     * deletes sooner counts as evicted, and so does everything until this is called.
+     */
+    public void compareWith(Supplier<RetentionRules> keptByOthers) {
+        retention.eviction().compareWith(keptByOthers);
+    }
+
     /** Returns the offset below which every replica may delete. It is below the log start after an eviction. */
     public long partitionStartOffset() {
         return retention.eviction().partitionStart();
@@ -55,7 +66,7 @@ public final class ReplicaRetention {
         retention.eviction().onLeaderStart(offset);
     }
 
-    /** Returns what the log lacks only because of a size limit, or null if it lacks nothing. */
+    /** Returns what the log lacks only because of a broker's own settings, or null if it lacks nothing. */
     public @Nullable Eviction eviction() {
         return retention.eviction().current();
     }

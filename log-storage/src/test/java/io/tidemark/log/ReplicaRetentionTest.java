@@ -2,11 +2,15 @@ package io.tidemark.log;
 
 import static io.tidemark.log.TestBatches.append;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.log.retention.Eviction;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,6 +27,7 @@ class ReplicaRetentionTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final long LIMIT_BYTES = 4_000;
     private static final long HOUR_MS = 3_600_000;
+    private static final RetentionRules TEN_HOURS = new RetentionRules(10 * HOUR_MS, Long.MAX_VALUE);
 
     @TempDir(factory = MemoryDisk.class)
     Path root;
@@ -31,11 +36,14 @@ class ReplicaRetentionTest {
     private final FaultyFileSystem fileSystem = new FaultyFileSystem();
     private LogStore store;
     private Log log;
+    private Duration interval = Duration.ZERO;
+    private boolean hasRole = true;
+    private RetentionRules keptByOthers = TEN_HOURS;
 
     private final class AllCommitted implements ReplicaLimits {
         @Override
         public long getAsLong() {
-            return log == null ? -1 : log.logEndOffset();
+            return log == null || !hasRole ? -1 : log.logEndOffset();
         }
 
         @Override
@@ -60,7 +68,7 @@ class ReplicaRetentionTest {
     private void open(String directory, long limitBytes) {
         fileSystem.useClock(time.epochClock()::time);
         final LogStoreConfig config = LogStoreConfig.builder()
-                .retentionInterval(Duration.ZERO)
+                .retentionInterval(interval)
                 .bytesMax(limitBytes)
                 .build();
         store = LogStore.open(root.resolve(directory), config, fileSystem, time.epochClock(), time.nanoClock());
@@ -73,6 +81,7 @@ class ReplicaRetentionTest {
                         .retentionAge(Duration.ofHours(10))
                         .build(),
                 new AllCommitted());
+        log.replicaRetention().compareWith(() -> keptByOthers);
     }
 
     @AfterEach
@@ -112,7 +121,9 @@ class ReplicaRetentionTest {
         fill(3, 6);
         fill(4, 4);
         killAndOpenWithoutLimit();
-        assertEquals(new Eviction(0, 6, 3, LIMIT_BYTES), log.replicaRetention().eviction());
+        assertEquals(
+                new Eviction(0, 6, 3, LIMIT_BYTES, RetentionRules.KEEP_ALL),
+                log.replicaRetention().eviction());
 
         log.scheduleDeleteBefore(2);
         pass(0);
@@ -137,19 +148,94 @@ class ReplicaRetentionTest {
         log.replicaRetention().onLeaderStart(1);
         pass(0);
         killAndOpenWithoutLimit();
-        assertEquals(new Eviction(1, 8, 0, LIMIT_BYTES), log.replicaRetention().eviction());
+        assertEquals(
+                new Eviction(1, 8, 0, LIMIT_BYTES, RetentionRules.KEEP_ALL),
+                log.replicaRetention().eviction());
     }
 
     @Test
-    void shouldEvictNothingThatItCannotRecord() {
+    void shouldEvictOnAFullDiskAndStoreThatLater() {
         open("a", LIMIT_BYTES);
-        fileSystem.failAll(Call.WRITE, file -> file.toString().contains("evicted"), new NoSpaceException("injected"));
+        rejectEvictionFiles();
         fill(0, 10);
-        assertEquals(0, log.logStartOffset());
+        assertEquals(List.of(0L, 6L), starts());
 
         fileSystem.heal();
+        pass(1);
+        assertTrue(Files.exists(root.resolve("a/orders-0/tidemark.evicted")));
+        killAndOpenWithoutLimit();
+        assertEquals(
+                new Eviction(0, 6, 0, LIMIT_BYTES, RetentionRules.KEEP_ALL),
+                log.replicaRetention().eviction());
+    }
+
+    @Test
+    void shouldKnowOfAnEvictionThatWasNeverStored() {
+        open("a", LIMIT_BYTES);
+        fill(0, 10);
+        log.scheduleDeleteBefore(2);
         pass(0);
-        assertEquals(6, log.logStartOffset());
+        rejectEvictionFiles();
+        fill(0, 3);
+        killAndOpenWithoutLimit();
+        assertEquals(List.of(2L, 9L), starts());
+
+        store.close();
+        open("a", LogConfig.UNLIMITED);
+        assertEquals(List.of(2L, 9L), starts());
+    }
+
+    private void rejectEvictionFiles() {
+        fileSystem.failAll(Call.WRITE, file -> file.toString().contains("evicted"), new NoSpaceException("injected"));
+    }
+
+    private List<Long> starts() {
+        return List.of(log.replicaRetention().partitionStartOffset(), log.logStartOffset());
+    }
+
+    @Test
+    void shouldEvictWhatOnlyItsOwnRetentionDeletes() {
+        keptByOthers = new RetentionRules(20 * HOUR_MS, Long.MAX_VALUE);
+        open("a", LogConfig.UNLIMITED);
+        fill(0, 3);
+        pass(9);
+        fill(0, 2);
+        pass(2);
+        killAndOpenWithoutLimit();
+        assertEquals(
+                new Eviction(0, 3, 0, Long.MAX_VALUE, TEN_HOURS),
+                log.replicaRetention().eviction());
+
+        keptByOthers = TEN_HOURS;
+        pass(11);
+        assertEquals(List.of(5L, 5L), starts());
+    }
+
+    @Test
+    void shouldStoreNothingForARetentionThatAllReplicasShare() {
+        open("a", LogConfig.UNLIMITED);
+        fill(0, 3);
+        pass(11);
+
+        assertEquals(List.of(3L, 3L), starts());
+        assertFalse(Files.exists(root.resolve("a/orders-0/tidemark.evicted")));
+    }
+
+    @Test
+    void shouldDeleteAsSoonAsAReopenedReplicaHasARole() {
+        interval = Duration.ofDays(1);
+        open("a", LogConfig.UNLIMITED);
+        fill(0, 3);
+        store.close();
+        time.pass(Duration.ofHours(11));
+        hasRole = false;
+        open("a", LogConfig.UNLIMITED);
+        pass(0);
+        assertEquals(0, log.logStartOffset());
+
+        hasRole = true;
+        pass(0);
+        assertEquals(3, log.logStartOffset());
     }
 
     @Test
@@ -159,7 +245,9 @@ class ReplicaRetentionTest {
         Files.writeString(root.resolve("a/orders-0/tidemark.evicted"), "version=1");
         killAndOpenWithoutLimit();
 
-        assertEquals(new Eviction(0, 6, -1, 0), log.replicaRetention().eviction());
+        assertEquals(
+                new Eviction(0, 6, -1, 0, RetentionRules.KEEP_NONE),
+                log.replicaRetention().eviction());
     }
 
     @Test

@@ -236,8 +236,8 @@ record BrokerSetting<T>(
     static final BrokerSetting<Integer> BATCH_BYTES_MAX =
             integer("batchBytesMax", "batch.bytes.max", MIB, KIB, 15 * MIB);
     static final BrokerSetting<TimestampConfig> TIMESTAMPS = withoutKey("timestamps", TimestampConfig.DEFAULT);
-    // Key retention.ms (Storage): How long records are kept; -1 for no limit. If you remove the key, a broker keeps an
-    // earlier value that was above the default, and logs a warning.
+    // Key retention.ms (Storage): How long this broker keeps the records of a topic without that setting; -1 for
+    // no limit. If you remove the key, a broker keeps an earlier value that was above the default, and logs a warning.
     static final BrokerSetting<Duration> RETENTION_AGE =
             timeLimit("retentionAge", "retention.ms", ofDays(7), Duration.ZERO);
     // Key retention.bytes (Storage): A partition's oldest segment is deleted if the remaining segments still have at

@@ -169,7 +169,8 @@ final class ClusterChangeLogger {
             return removalReason(oldLeader, after, null);
         }
         if (after.yieldedBy().equals(oldLeader)) {
-            return "broker " + oldLeader.broker() + " has deleted records for its lower data.bytes.max";
+            return "broker " + oldLeader.broker()
+                    + " has deleted records for its lower data.bytes.max or default retention";
         }
         return after.assignment().get(0) == brokerId ? "it is the preferred leader" : "the controller elected it";
     }

@@ -9,6 +9,7 @@ import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.image.Endpoint;
 import io.tidemark.log.FileNames;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.transport.TransportFactory;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,7 +72,8 @@ public record ConductorContext(
             boolean isDeletionAllowed,
             boolean outlivesSessions,
             long partitionMemoryBytes,
-            FileNames fileNames) {
+            FileNames fileNames,
+            RetentionRules retention) {
         BrokerProfile profile(int port, int lanes, @Nullable Endpoint kafka) {
             return new BrokerProfile(
                     brokerId,
@@ -85,7 +87,8 @@ public record ConductorContext(
                     outlivesSessions,
                     kafka,
                     partitionMemoryBytes,
-                    fileNames);
+                    fileNames,
+                    retention);
         }
     }
 }

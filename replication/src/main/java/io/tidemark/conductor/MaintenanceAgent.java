@@ -3,6 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.session.BrokerDirectory;
 import io.tidemark.group.GroupLog;
 import io.tidemark.group.internal.transaction.TransactionCoordinator;
+import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.CorruptLogException;
@@ -79,6 +80,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private final AtomicLong corruptOpens = new AtomicLong();
 
     private volatile FaultReporter faultReporter = (faults, next) -> CompletableFuture.completedStage(List.of());
+    private Supplier<ClusterImage> image = () -> ClusterImage.empty("");
     private LongConsumer eachCycle = nowNs -> {};
     private long nextCheckpointNs;
     private boolean isCheckpointFailing;
@@ -127,6 +129,11 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     public void wakeUp(Runnable task) {
         commands.wakeUp(task);
+    }
+
+    /** Sets where retention learns the defaults of other brokers. Must be called before the thread starts. */
+    public void useMetadata(Supplier<ClusterImage> latest) {
+        image = latest;
     }
 
     /** Adds a short task that receives the time in each duty cycle. Must be called before the thread starts. */
@@ -269,6 +276,8 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         PartitionGauge gauge = new PartitionGauge(GroupsTopic.hasId(topicId) ? MaintenanceAgent::isDecision : null);
         // Nothing at or above the last stable offset is deleted, and nothing at all before there is one.
         Log log = store.openReplica(topicPartition, topicId, logConfig, gauge);
+        PartitionId id = new PartitionId(topicId, topicPartition.partition());
+        log.replicaRetention().compareWith(() -> TopicLogConfig.keptByOthers(image.get(), id, brokerId));
         ProducerTable producers = new ProducerTable(producerMemory);
         try {
             // Checked after the open, which may be what finds the loss.

@@ -1,11 +1,19 @@
 package io.tidemark.conductor;
 
+import io.tidemark.image.BrokerRegistration;
+import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
+import io.tidemark.image.VersionedState;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.LogConfig;
+import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Applies a topic's overrides to the broker's log settings. */
 public final class TopicLogConfig {
@@ -32,8 +40,7 @@ public final class TopicLogConfig {
             log.cleanupPolicy(CleanupPolicy.NONE);
         }
         topic.retentionMs().ifPresent(ms -> log.retentionAge(duration(ms)));
-        topic.retentionBytes()
-                .ifPresent(bytes -> log.retentionBytes(bytes == TopicConfig.NO_LIMIT ? LogConfig.UNLIMITED : bytes));
+        topic.retentionBytes().ifPresent(bytes -> log.retentionBytes(limit(bytes)));
         topic.minCleanableDirtyRatio().ifPresent(log::dirtyRatioMin);
         topic.number(TopicConfig.DELETE_RETENTION_MS).ifPresent(ms -> log.tombstoneRetention(duration(ms)));
         topic.number(TopicConfig.MIN_COMPACTION_LAG_MS).ifPresent(ms -> log.compactionLagMin(duration(ms)));
@@ -45,6 +52,37 @@ public final class TopicLogConfig {
         return log.segmentBytes(segmentBytes)
                 .batchBytesMax(Math.min(segmentBytes, defaults.batchBytesMax()))
                 .build();
+    }
+
+    /**
+     * Returns the longest retention that a partition may have on another broker: the topic's, or else the highest
+     * default. A broker that is down or runs an earlier release may have any default (R36).
+     */
+    static RetentionRules keptByOthers(ClusterImage image, PartitionId id, int self) {
+        TopicConfig topic = image.topic(id.topicId()).map(TopicState::config).orElse(null);
+        PartitionState state = image.partition(id).map(VersionedState::state).orElse(null);
+        if (topic == null || state == null) {
+            return RetentionRules.KEEP_ALL;
+        }
+        long ageMs = 0;
+        long bytes = 0;
+        for (int broker : Stream.concat(state.assignment().stream(), state.adding().stream())
+                .toList()) {
+            if (broker != self) {
+                RetentionRules defaults = Optional.ofNullable(image.brokers().get(broker))
+                        .map(BrokerRegistration::retention)
+                        .orElse(RetentionRules.KEEP_ALL);
+                ageMs = Math.max(ageMs, defaults.ageMaxMs());
+                bytes = Math.max(bytes, defaults.bytesMax());
+            }
+        }
+        return new RetentionRules(
+                limit(topic.retentionMs().orElse(ageMs)),
+                limit(topic.retentionBytes().orElse(bytes)));
+    }
+
+    private static long limit(long value) {
+        return value == TopicConfig.NO_LIMIT ? Long.MAX_VALUE : value;
     }
 
     private static Duration duration(long ms) {

@@ -86,7 +86,7 @@ final class PreferredLeaderBalance {
     private static Optional<PartitionState> move(
             PartitionId id, Map<PartitionId, PartitionState> states, Map<Integer, BrokerRegistration> liveBrokers) {
         PartitionState state = states.get(id);
-        // A process that has stepped down for its size limit would do so again.
+        // A process that has stepped down for the records that it has evicted would do so again.
         return state == null
                 ? Optional.empty()
                 : LeaderSelector.preferred(state, liveBrokers)

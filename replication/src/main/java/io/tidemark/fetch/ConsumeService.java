@@ -564,12 +564,8 @@ public final class ConsumeService {
     }
 
     private void replyOutOfRange(ParkedConsume consume, Requester requester, ServedPartition partition) {
-        boolean isAwaited =
-                consume.fetchOffset < partition.log.logStartOffset() && EvictedRecords.awaitsLarger(partition);
-        ErrorCode code = isAwaited || partition.leader() == null || EvictedRecords.mayYield(partition)
-                ? ErrorCode.NOT_LEADER
-                : ErrorCode.OFFSET_OUT_OF_RANGE;
-        replyEmpty(consume, requester, partition, code, isAwaited ? EvictedRecords.AWAITED : code.text());
+        boolean mustRetry = partition.leader() == null || EvictedRecords.mayYield(partition);
+        replyEmpty(consume, requester, partition, mustRetry ? ErrorCode.NOT_LEADER : ErrorCode.OFFSET_OUT_OF_RANGE);
     }
 
     private void replyEmpty(

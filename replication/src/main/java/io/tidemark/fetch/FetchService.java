@@ -1,5 +1,6 @@
 package io.tidemark.fetch;
 
+import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
@@ -17,6 +18,7 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.FetchReplyEncoder;
 import io.tidemark.wire.sbe.FetchRequestDecoder;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -57,6 +59,7 @@ public final class FetchService {
     private final ArrayList<FetchSession> toServe = new ArrayList<>();
     private final FetchEntry[] chosen = new FetchEntry[REPLY_PARTITIONS_MAX];
     private final LogSlice[] slices = new LogSlice[REPLY_PARTITIONS_MAX];
+    private List<BrokerRegistration> brokers = List.of();
     private int chosenCount;
     private int sliceCount;
     private int chosenBytes;
@@ -81,7 +84,19 @@ public final class FetchService {
     public FetchSession open(Connection connection, int broker, long incarnation) {
         FetchSession session = new FetchSession(connection, broker, incarnation);
         sessions.add(session);
+        onBrokers(brokers);
         return session;
+    }
+
+    public void onBrokers(List<BrokerRegistration> registered) {
+        brokers = registered;
+        for (FetchSession session : sessions) {
+            for (BrokerRegistration broker : registered) {
+                if (broker.broker() == session.broker && broker.incarnation() >= session.incarnation) {
+                    session.defaults = broker.retention();
+                }
+            }
+        }
     }
 
     public void close(FetchSession session) {
@@ -265,7 +280,7 @@ public final class FetchService {
             faults.onUnknownEpoch(partition.id, entry.leaderEpoch);
         }
         if (code == ErrorCode.DIVERGED && partition != null) {
-            entry.setDiverged(EvictedRecords.endOffsetForEpoch(partition.log, entry.lastFetchedEpoch));
+            entry.setDiverged(EvictedRecords.endOfLastEpoch(partition, entry));
         } else {
             entry.setResult(code);
         }
@@ -297,7 +312,7 @@ public final class FetchService {
         // This precedes onFollowerFetch, which takes the offset as an acknowledgement (R3). That method rejects any
         // other epoch by itself.
         if (entry.leaderEpoch == partition.leaderEpoch()) {
-            ErrorCode position = checkPosition(entry, partition);
+            ErrorCode position = checkPosition(entry, partition, leader);
             if (position != ErrorCode.NONE) {
                 if (entry.storage == ReplicaStorage.FULL) {
                     leader.onFollowerCannotTruncate(entry.session.broker, entry.session.incarnation, nowNs);
@@ -326,16 +341,20 @@ public final class FetchService {
     }
 
     /** Checks that the follower's log is a prefix of the leader's. OFFSET_OUT_OF_RANGE takes precedence. */
-    private static ErrorCode checkPosition(FetchEntry entry, ServedPartition partition) {
-        if (entry.fetchOffset < partition.log.logStartOffset()) {
-            return ErrorCode.OFFSET_OUT_OF_RANGE;
-        }
+    private static ErrorCode checkPosition(FetchEntry entry, ServedPartition partition, PartitionLeader leader) {
         Log log = partition.log;
         int last = entry.lastFetchedEpoch;
+        // An empty log has no epoch to compare, so its start may be that of records which a loss has replaced (R2).
+        boolean mustStartAgain =
+                last == Log.NO_EPOCH && leader.mayHaveLostHistory(entry.session.broker, entry.session.incarnation);
+        long start = log.logStartOffset();
+        if (entry.fetchOffset < start || (entry.fetchOffset > start && mustStartAgain)) {
+            return ErrorCode.OFFSET_OUT_OF_RANGE;
+        }
         // Fast path: the latest epoch ends at the log end, so no epoch lookup is needed.
         boolean diverges = last == log.latestEpoch()
                 ? PartitionLeader.diverges(last, entry.fetchOffset, last, log.logEndOffset())
-                : diverges(entry, EvictedRecords.endOffsetForEpoch(log, last));
+                : diverges(entry, EvictedRecords.endOfLastEpoch(partition, entry));
         return diverges ? ErrorCode.DIVERGED : ErrorCode.NONE;
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.fetch;
 
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.transport.Connection;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,10 @@ public final class FetchSession {
     long throttledUntilNs;
     /** Whether the last reply had no room for throttled entries. */
     boolean throttledFirst;
+
+    /** The default retention with which the follower's broker has registered, or null if it is unknown. */
+    @Nullable
+    RetentionRules defaults;
 
     /** The schema version of the follower's last request. */
     int schemaVersion;

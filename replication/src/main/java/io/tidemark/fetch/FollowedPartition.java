@@ -27,15 +27,6 @@ public final class FollowedPartition {
     boolean isDiskFull;
     long reportedCleanedOffset;
     long leaderTombstoneLimit;
-    /**
-     * Whether the log has started again behind a leader's eviction and has not caught up since. That leader may evict
-     * faster than the copy begins, so the log may start again once more.
-     */
-    boolean isNewCopy;
-
-    /** The leader's log start when the log was last reported to be behind an eviction. */
-    long reportedStart = -1;
-
     boolean backingOff;
     long backOffUntilNs;
     /** Whether fetching is paused until {@link #onFlushed}. */

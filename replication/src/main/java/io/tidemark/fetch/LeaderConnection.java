@@ -498,10 +498,7 @@ final class LeaderConnection implements ConnectionHandler {
                 .flushedOffset(partition.log.flushedOffset())
                 .cleanedOffset(partition.reportedCleanedOffset)
                 .logStartOffset(partition.log.logStartOffset())
-                .limitBytes(
-                        partition.isNewCopy
-                                ? 0
-                                : partition.log.replicaRetention().limitBytes())
+                .limitBytes(partition.log.replicaRetention().limitBytes())
                 .diskFull((short) (partition.isDiskFull ? 1 : 0))
                 .hasReaders((short) (partition.reads().onFetch(nowNs) ? 1 : 0))
                 .lastFetchedEpoch(lastEpoch < 0 ? EpochHistory.NO_EPOCH : lastEpoch);

@@ -1,10 +1,12 @@
 package io.tidemark.fetch;
 
-import io.tidemark.log.Eviction;
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.retention.Eviction;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.sbe.FetchReplyEncoder;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -21,8 +23,9 @@ final class PartitionReplies {
         long partitionStart = partition == null ? -1 : partition.partitionStartOffset();
         Eviction eviction =
                 partition == null ? null : partition.log.replicaRetention().eviction();
-        if (partition != null && entry.discardsLog()) {
-            entry.code = EvictedRecords.guardRestart(partition, entry, entry.code);
+        if (partition != null && entry.discardsLog() && EvictedRecords.mayYield(partition)) {
+            // A log cannot be extended at its start, so the follower waits for the leader that has the older records.
+            entry.code = ErrorCode.NOT_LEADER;
         }
         entry.sent.tombstoneLimit =
                 partition == null ? 0 : partition.compaction().tombstoneLimit();
@@ -33,12 +36,15 @@ final class PartitionReplies {
                 .partition(entry.id.partition())
                 .leaderEpoch(entry.leaderEpoch)
                 .code(entry.code.code())
-                .divergingEpoch(entry.diverging.epoch())
+                .divergingEpoch(
+                        entry.code == ErrorCode.OFFSET_OUT_OF_RANGE
+                                ? EvictedRecords.epochBefore(eviction, logStartOffset)
+                                : entry.diverging.epoch())
                 .divergingEndOffset(entry.diverging.endOffset())
                 .highWatermark(highWatermark)
                 .logStartOffset(entry.code == ErrorCode.NONE ? partitionStart : logStartOffset)
                 .partitionStartOffset(partitionStart)
-                .evictionLimitBytes(eviction == null ? 0 : eviction.limitBytes())
+                .evictionLimitBytes(limitToInherit(eviction, entry.session))
                 .tombstoneLimit(entry.sent.tombstoneLimit)
                 .removedBelow(partition == null ? 0 : partition.log.tombstonesRemovedBelow())
                 .payloadLength(entry.payloadLength);
@@ -49,6 +55,12 @@ final class PartitionReplies {
         if (entry.payloadLength > 0) {
             entry.sent.dataAt = entry.fetchOffset;
         }
+    }
+
+    /** A follower whose default retention may have kept the evicted records must yield to any replica that has. */
+    private static long limitToInherit(@Nullable Eviction eviction, FetchSession follower) {
+        RetentionRules defaults = Objects.requireNonNullElse(follower.defaults, RetentionRules.KEEP_ALL);
+        return eviction == null || eviction.retention().isExceededBy(defaults) ? 0 : eviction.limitBytes();
     }
 
     private static void encodeAges(

@@ -1,6 +1,6 @@
 package io.tidemark.fetch;
 
-import io.tidemark.log.Eviction;
+import io.tidemark.log.retention.Eviction;
 import org.agrona.DirectBuffer;
 
 /**
@@ -27,9 +27,6 @@ public interface ReplicaSink {
 
     /** Restarts the log at the leader's log start, where its eviction ends, and returns whether it did. */
     boolean onOutOfRange(FollowedPartition partition, Eviction ofLeader);
-
-    /** Called when the log could continue only without records that the leader has evicted (R36). */
-    void onBehindEviction(FollowedPartition partition, Eviction ofLeader);
 
     /** Receives the leader's offsets from a reply without data. */
     void onOffsetUpdate(FollowedPartition partition, long highWatermark, long logStartOffset);

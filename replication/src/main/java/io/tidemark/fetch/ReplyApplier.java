@@ -1,8 +1,8 @@
 package io.tidemark.fetch;
 
-import io.tidemark.log.Eviction;
 import io.tidemark.log.Log;
-import io.tidemark.partition.EpochHistory;
+import io.tidemark.log.retention.Eviction;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.WireFormatException;
@@ -100,14 +100,9 @@ final class ReplyApplier {
             ok = true;
         } else if (code == ErrorCode.DIVERGED) {
             ok = diverged(partition, p);
-        } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
-            Eviction eviction = evictionIn(p);
-            ok = sink.onOutOfRange(partition, eviction);
-            partition.isNewCopy |= ok && eviction.fromOffset() < eviction.toOffset();
-        } else if (code == ErrorCode.OFFSET_NOT_AVAILABLE && partition.reportedStart != p.logStartOffset()) {
-            partition.reportedStart = p.logStartOffset();
-            sink.onBehindEviction(partition, evictionIn(p));
-            ok = false;
+        } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE || code == ErrorCode.OFFSET_NOT_AVAILABLE) {
+            // With the second code, a leader of release 0.6 would keep this replica out of the ISR.
+            ok = sink.onOutOfRange(partition, evictionIn(p));
         } else {
             ok = false;
         }
@@ -158,13 +153,17 @@ final class ReplyApplier {
         if (p.firstAgeMs() > 0) {
             partition.log.replicaRetention().adoptFirstAge(p.firstAgeMs());
         }
-        partition.isNewCopy &= partition.log.logEndOffset() < p.highWatermark();
     }
 
     /** The range is empty if the leader has evicted nothing, or is too old to tell. */
     private static Eviction evictionIn(FetchReplyDecoder.PartitionsDecoder p) {
         long fromOffset = p.partitionStartOffset() < 0 ? p.logStartOffset() : p.partitionStartOffset();
-        return new Eviction(fromOffset, p.logStartOffset(), EpochHistory.NO_EPOCH, Math.max(0, p.evictionLimitBytes()));
+        return new Eviction(
+                fromOffset,
+                p.logStartOffset(),
+                p.divergingEpoch(),
+                Math.max(0, p.evictionLimitBytes()),
+                RetentionRules.KEEP_ALL);
     }
 
     /** Returns false if nothing was truncated, because an immediate retry would get the same reply. */

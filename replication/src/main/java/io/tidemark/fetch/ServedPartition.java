@@ -93,7 +93,7 @@ public final class ServedPartition {
         return log.logEndOffset() != openedEndOffset;
     }
 
-    /** Returns the offset below which followers delete. It leaves out what only a size limit has evicted (R36). */
+    /** Returns the offset below which followers delete. It leaves out what this broker has only evicted (R36). */
     public long partitionStartOffset() {
         return log.replicaRetention().partitionStartOffset();
     }

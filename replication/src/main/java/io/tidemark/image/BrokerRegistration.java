@@ -1,6 +1,7 @@
 package io.tidemark.image;
 
 import io.tidemark.log.FileNames;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param fileNames how the disk of the data directory treats names
  * @param knowsLostEntries whether the release tells an entry that is marked as {@link Replica#LOST} from an old one
  * @param release unchecked text that is only for display; empty for releases up to 0.5
+ * @param retention the defaults for topics that set none; null for releases up to 0.6
  */
 public record BrokerRegistration(
         int broker,
@@ -42,7 +44,8 @@ public record BrokerRegistration(
         long partitionMemoryBytes,
         FileNames fileNames,
         boolean knowsLostEntries,
-        String release) {
+        String release,
+        @Nullable RetentionRules retention) {
     /** The lifecycle state of a registered broker. */
     public enum Status {
         /** It may lead, follow and join an ISR. */
@@ -101,7 +104,8 @@ public record BrokerRegistration(
                 partitionMemoryBytes,
                 fileNames,
                 false,
-                "");
+                "",
+                null);
     }
 
     /**
@@ -142,7 +146,8 @@ public record BrokerRegistration(
                 partitionMemoryBytes,
                 fileNames,
                 knowsLostEntries,
-                release);
+                release,
+                retention);
     }
 
     /** Compares broker id, incarnation and address, ignoring the status. */

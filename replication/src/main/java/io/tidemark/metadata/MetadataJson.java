@@ -10,6 +10,7 @@ import io.tidemark.image.Tombstone;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.FileNames;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
@@ -70,6 +71,11 @@ public final class MetadataJson {
             if (!registration.release().isEmpty()) {
                 json.writeStringField("release", registration.release());
             }
+            RetentionRules retention = registration.retention();
+            if (retention != null) {
+                json.writeNumberField("retentionMs", retention.ageMaxMs());
+                json.writeNumberField("retentionBytes", retention.bytesMax());
+            }
             Endpoint kafka = registration.kafka();
             if (kafka != null) {
                 json.writeStringField("kafkaHost", kafka.host());
@@ -97,7 +103,10 @@ public final class MetadataJson {
                 fields.has("partitionMemoryBytes") ? fields.longField("partitionMemoryBytes") : 0,
                 fields.has("fileNames") ? fields.constant("fileNames", FileNames.class) : FileNames.CASE_SENSITIVE,
                 fields.has("knowsLostEntries") && fields.booleanField("knowsLostEntries"),
-                fields.has("release") ? fields.text("release") : ""));
+                fields.has("release") ? fields.text("release") : "",
+                fields.has("retentionMs")
+                        ? new RetentionRules(fields.longField("retentionMs"), fields.longField("retentionBytes"))
+                        : null));
     }
 
     public static byte[] encode(TopicState topic) {
@@ -242,9 +251,6 @@ public final class MetadataJson {
                 json.writeNumberField("acceptedEnd", state.accepted().endOffset());
                 writeBrokers(json, "behind", state.accepted().behind());
             }
-            if (!state.largest().isEmpty()) {
-                writeBrokers(json, "largest", state.largest());
-            }
             if (!offlineReason.isEmpty()) {
                 json.writeStringField("offlineReason", offlineReason);
             }
@@ -281,8 +287,7 @@ public final class MetadataJson {
                 fields.has("yieldedBy") ? fields.replica("yieldedBy") : Replica.NONE,
                 fields.has("acceptedEnd")
                         ? new AcceptedRecords(fields.longField("acceptedEnd"), fields.brokers("behind"))
-                        : AcceptedRecords.NONE,
-                fields.has("largest") ? fields.brokers("largest") : List.of()));
+                        : AcceptedRecords.NONE));
     }
 
     public static byte[] encodeController(Replica controller) {

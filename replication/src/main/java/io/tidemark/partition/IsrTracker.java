@@ -40,9 +40,6 @@ final class IsrTracker {
     private boolean registrationsKnown;
     private List<Replica> registrations = List.of();
     private @Nullable Successor successor;
-    /** The list to propose next, or null. The caller repeats it until it is stored. */
-    private @Nullable List<Integer> largest;
-
     private boolean isDiskFull;
     private boolean pausing;
     private long pauseUntilNs;
@@ -167,10 +164,6 @@ final class IsrTracker {
         if (next == null && isDiskFull) {
             next = handedOver(logEndOffset);
         }
-        if (next == null && largest != null) {
-            next = stored.withLargest(largest);
-            largest = null;
-        }
         if (next == null && successor != null) {
             next = yielded(successor);
         }
@@ -211,10 +204,6 @@ final class IsrTracker {
         return other != null && stored.hasMinIsr() && other.canTakeOver(wanted.endOffset())
                 ? stored.withYieldTo(new Replica(other.broker(), other.incarnation()))
                 : null;
-    }
-
-    void onLargest(List<Integer> brokers) {
-        largest = brokers.equals(stored.largest()) ? null : brokers;
     }
 
     void onDiskFull(boolean isFull) {

@@ -265,10 +265,18 @@ public final class PartitionLeader {
         decide(tracker(), nowNs);
     }
 
-    /** Proposes to store which replicas have the highest size limit, unless the state says that already. */
-    public void onLargest(List<Integer> brokers, long nowNs) {
-        tracker().onLargest(brokers);
-        decide(tracker(), nowNs);
+    /**
+     * Returns whether a follower may still be in a history that a declared loss has replaced. A member is not, and
+     * neither is a process whose fetch this epoch has accepted. No ISR write can rely on such a follower's log.
+     */
+    public boolean mayHaveLostHistory(int broker, long incarnation) {
+        ReplicaProgress progress = tracker().progress(broker);
+        PartitionState proposed = proposal();
+        return !state().loss().isNone()
+                && progress != null
+                && progress.incarnation() < incarnation
+                && state().entryOf(broker) < 0
+                && (proposed == null || proposed.entryOf(broker) < 0);
     }
 
     /** An earlier leader may have acknowledged the records before this epoch. */

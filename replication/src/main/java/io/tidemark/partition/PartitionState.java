@@ -30,10 +30,9 @@ import java.util.function.UnaryOperator;
  * @param controllerEpoch the epoch of the last controller that wrote the state
  * @param target the assignment after the reassignment in progress; empty if there is none
  * @param loss the most recent possible loss of committed records
- * @param yieldedBy the last leader that has stepped down because it lacks evicted records (R36), or {@link
+ * @param yieldedBy the process that has stepped down for this leader because it lacks evicted records (R36), or {@link
  *     Replica#NONE}
  * @param accepted which members lack records of acks LEADER or NONE
- * @param largest the replicas with the highest size limit; empty if all limits are equal (R36)
  */
 public record PartitionState(
         List<Integer> assignment,
@@ -50,8 +49,7 @@ public record PartitionState(
         List<Integer> target,
         RecordLoss loss,
         Replica yieldedBy,
-        AcceptedRecords accepted,
-        List<Integer> largest) {
+        AcceptedRecords accepted) {
     public PartitionState {
         assignment = List.copyOf(assignment);
         adding = List.copyOf(adding);
@@ -59,7 +57,6 @@ public record PartitionState(
         target = List.copyOf(target);
         isr = List.copyOf(isr);
         elr = List.copyOf(elr);
-        largest = List.copyOf(largest);
         checkBrokers("assignment", assignment);
         checkBrokers("adding", adding);
         checkBrokers("removing", removing);
@@ -106,8 +103,7 @@ public record PartitionState(
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE,
-                List.of());
+                AcceptedRecords.NONE);
     }
 
     public int effectiveMinIsr() {
@@ -158,6 +154,8 @@ public record PartitionState(
         Draft next = new Draft(this);
         next.leader = newLeader;
         next.leaderEpoch++;
+        // The successor may have restarted with lower limits, so the broker that yielded gets another chance.
+        next.yieldedBy = newLeader.equals(leader) ? yieldedBy : Replica.NONE;
         next.isr = newIsr;
         next.elr = newElr;
         return next.build();
@@ -169,12 +167,6 @@ public record PartitionState(
         next.leader = successor;
         next.leaderEpoch++;
         next.yieldedBy = leader;
-        return next.build();
-    }
-
-    PartitionState withLargest(List<Integer> brokers) {
-        Draft next = new Draft(this);
-        next.largest = brokers;
         return next.build();
     }
 
@@ -398,7 +390,6 @@ public record PartitionState(
         private RecordLoss loss;
         private Replica yieldedBy;
         private AcceptedRecords accepted;
-        private List<Integer> largest;
 
         private Draft(PartitionState from) {
             durability = from.durability;
@@ -416,7 +407,6 @@ public record PartitionState(
             loss = from.loss;
             yieldedBy = from.yieldedBy;
             accepted = from.accepted;
-            largest = from.largest;
         }
 
         private PartitionState build() {
@@ -435,8 +425,7 @@ public record PartitionState(
                     target,
                     loss,
                     yieldedBy,
-                    accepted,
-                    largest);
+                    accepted);
         }
     }
 }

@@ -2,8 +2,7 @@ package io.tidemark.pipeline;
 
 import io.tidemark.fetch.FollowedPartition;
 import io.tidemark.fetch.ReplicaSink;
-import io.tidemark.log.Eviction;
-import io.tidemark.log.Log;
+import io.tidemark.log.retention.Eviction;
 import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.event.EventType;
 import io.tidemark.pipeline.event.ReplicationEvent;
@@ -67,24 +66,6 @@ final class ReplicaEvents implements ReplicaSink {
         ReplicationEvent event = replicaSlot(EventType.REPLICA_RESTART, partition);
         event.fetchReply.fillRestart(ofLeader);
         return runReplica(event);
-    }
-
-    @Override
-    public void onBehindEviction(FollowedPartition followed, Eviction ofLeader) {
-        Log log = ((LanePartition) followed.owner()).log;
-        LOG.error(
-                "Replica stays out of the ISR to keep records that its leader has deleted for a lower data.bytes.max,"
-                        + " and that this or another broker may still have: partition={}, logEndOffset={},"
-                        + " leaderLogStartOffset={}, leaderLimitBytes={}; start a broker that has all records, or"
-                        + " delete the older ones from all brokers with"
-                        + " 'tidemark topic delete-records {} --partition {} --before {}'",
-                log.partition(),
-                log.logEndOffset(),
-                ofLeader.toOffset(),
-                ofLeader.limitBytes(),
-                log.partition().topic(),
-                log.partition().partition(),
-                ofLeader.toOffset());
     }
 
     @Override

@@ -219,7 +219,6 @@ final class PartitionRebuild {
                 continued().map(PartitionState::target).orElse(List.of()),
                 loss,
                 Replica.NONE,
-                AcceptedRecords.NONE,
-                continued().map(PartitionState::largest).orElse(List.of()));
+                AcceptedRecords.NONE);
     }
 }

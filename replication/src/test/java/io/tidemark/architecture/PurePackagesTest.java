@@ -14,6 +14,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.log.FileNames;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.retention.RetentionRules;
 import java.io.ByteArrayOutputStream;
 import java.util.Calendar;
 import java.util.Collections;
@@ -56,7 +57,7 @@ class PurePackagesTest {
                     "io.tidemark.controller..",
                     "io.tidemark.image..",
                     "io.tidemark.text..")
-            .or(belongToAnyOf(FileNames.class));
+            .or(belongToAnyOf(FileNames.class, RetentionRules.class));
 
     @ArchTest
     static final ArchRule DECISIONS_DEPEND_ON_DATA_ONLY = classes()

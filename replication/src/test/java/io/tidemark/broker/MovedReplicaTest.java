@@ -223,8 +223,7 @@ class MovedReplicaTest {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE,
-                List.of());
+                AcceptedRecords.NONE);
         Txn txn = Txn.builder()
                 .update(entry.key(), MetadataJson.encode(old), entry.version())
                 .build();

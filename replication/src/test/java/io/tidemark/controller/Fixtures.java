@@ -106,7 +106,6 @@ final class Fixtures {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE,
-                List.of());
+                AcceptedRecords.NONE);
     }
 }

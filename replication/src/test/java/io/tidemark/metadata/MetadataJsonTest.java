@@ -47,12 +47,18 @@ class MetadataJsonTest {
             List.of(),
             RecordLoss.NONE,
             Replica.NONE,
-            AcceptedRecords.NONE,
-            List.of());
+            AcceptedRecords.NONE);
     private static final String STATE_JSON = "{\"assignment\":[1,2,3],\"adding\":[],\"removing\":[],\"target\":[],"
             + "\"leader\":{\"broker\":1,\"incarnation\":10},\"leaderEpoch\":4,\"partitionEpoch\":9,"
             + "\"isr\":[{\"broker\":1,\"incarnation\":10}],\"elr\":[{\"broker\":2,\"incarnation\":20}],"
             + "\"minIsr\":2,\"durability\":\"REPLICATED\",\"controllerEpoch\":7}";
+
+    @Test
+    void shouldReadAStateThatListsTheLargestReplicas() {
+        String ofRelease = STATE_JSON.replace("\"minIsr\"", "\"largest\":[2],\"minIsr\"");
+
+        assertEquals(STATE, MetadataJson.decodePartition(KEY, ofRelease.getBytes(StandardCharsets.UTF_8)));
+    }
 
     // Later versions depend on this format.
     @Test
@@ -199,8 +205,7 @@ class MetadataJsonTest {
                 PartitionState.targetOf(assignment, List.of(100), List.of(0)),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE,
-                List.of());
+                AcceptedRecords.NONE);
 
         assertEquals(state, MetadataJson.decodePartition(KEY, MetadataJson.encode(state)));
     }

@@ -87,8 +87,7 @@ class LeaderSafetyTest {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE,
-                List.of());
+                AcceptedRecords.NONE);
         PartitionLeader leader = new PartitionLeader(
                 new PartitionId(new UUID(0, 1), 0),
                 self,
@@ -155,8 +154,7 @@ class LeaderSafetyTest {
                     List.of(),
                     RecordLoss.NONE,
                     Replica.NONE,
-                    AcceptedRecords.NONE,
-                    List.of());
+                    AcceptedRecords.NONE);
             logEnd = random.nextInt(20);
             initialHighWatermark = logEnd == 0 ? 0 : random.nextInt((int) logEnd);
             highWatermark = initialHighWatermark;

@@ -198,8 +198,7 @@ final class ModelWorld {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE,
-                List.of());
+                AcceptedRecords.NONE);
         for (int i = 0; i < records; i++) {
             MemoryLog.Entry entry = new MemoryLog.Entry(1, ++lastId);
             for (int id = 0; id < Math.max(isr, minIsr); id++) {

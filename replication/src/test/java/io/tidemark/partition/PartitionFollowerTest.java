@@ -32,8 +32,7 @@ class PartitionFollowerTest {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE,
-                List.of());
+                AcceptedRecords.NONE);
     }
 
     // RP-02: leader {1:0, 2:10, 5:12}, follower {1:0, 3:8, 4:11}.

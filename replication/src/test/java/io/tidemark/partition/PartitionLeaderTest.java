@@ -49,8 +49,7 @@ class PartitionLeaderTest {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE,
-                List.of());
+                AcceptedRecords.NONE);
     }
 
     @BeforeEach

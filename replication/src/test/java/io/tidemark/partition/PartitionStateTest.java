@@ -89,8 +89,7 @@ class PartitionStateTest {
                 PartitionState.targetOf(List.of(1, 2), List.of(3), List.of(2)),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE,
-                List.of());
+                AcceptedRecords.NONE);
 
         assertTrue(growing.isReplica(3));
         assertEquals(2, growing.effectiveMinIsr());

@@ -45,6 +45,8 @@ public final class LogRetention {
     private final LogEviction eviction;
     private final LogFacts facts = new LogFacts();
     private final AtomicReference<@Nullable LogStartChange> scheduled = new AtomicReference<>();
+    private final long openedEnd;
+    private long checkedLimit;
     private long generation;
     private long activeBase;
     private long seenEnd;
@@ -75,7 +77,8 @@ public final class LogRetention {
         generation = view.generation();
         activeBase = view.active().baseOffset();
         seenEnd = view.endOffset();
-
+        openedEnd = seenEnd;
+        checkedLimit = view.startOffset();
         seenBytes = view.sizeBytes();
     }
 
@@ -158,6 +161,18 @@ public final class LogRetention {
         final boolean isDeleted = oldestEnd <= view.startOffset() && oldestBytes >= RollPolicy.BYTES_MIN;
         final boolean isExcess = view.segmentCount() > 1 && view.sizeBytes() - oldestBytes >= settings.retentionBytes();
         return isActiveOversized() || ((isDeleted || isExcess) && oldestEnd <= limit());
+    }
+
+    /**
+     * Returns whether the limit has passed records that the log had when it was opened, and that no check has been
+     * allowed to delete. A replica has no limit until it has a role, and a short run would end before the next check.
+     */
+    public boolean isUnchecked() {
+        return checkedLimit < openedEnd && limit() > checkedLimit && !status.isFailed();
+    }
+
+    public void beginCheck() {
+        checkedLimit = Math.max(checkedLimit, limit());
     }
 
     /** Returns the offset from which records are neither deleted nor compacted, unless the application deletes them. */

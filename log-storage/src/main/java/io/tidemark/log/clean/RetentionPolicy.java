@@ -1,6 +1,6 @@
 package io.tidemark.log.clean;
 
-import io.tidemark.log.segment.RetentionRules;
+import io.tidemark.log.retention.RetentionRules;
 
 /**
  * Selects the oldest segments to delete by age, size and log start offset. The decision is idempotent and independent

@@ -1,6 +1,6 @@
 package io.tidemark.log.clean;
 
-import io.tidemark.log.segment.RetentionRules;
+import io.tidemark.log.retention.RetentionRules;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -16,8 +16,8 @@ import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.read.ReadPages;
 import io.tidemark.log.recovery.RecoveredLog;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.LogView;
-import io.tidemark.log.segment.RetentionRules;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentWriter;
 import io.tidemark.log.state.FlushPoint;
@@ -318,7 +318,7 @@ public final class OpenLog implements SizeLimit.Counted {
             retention.observe(nowMs);
             retention.markPause(nowMs);
             retention.ages().maintain(nowMs);
-            retention.eviction().maintain();
+            retention.eviction().maintain(nowMs);
             removal.resume();
             storedSettings.maintain(nowMs);
             if (archive != null) {

@@ -44,6 +44,8 @@ public enum LogFile {
     REPLICA("tidemark.replica", Place.LOG_DIRECTORY, Kind.DERIVED),
     AGES("tidemark.ages", Place.LOG_DIRECTORY, Kind.DERIVED),
     EVICTED("tidemark.evicted", Place.LOG_DIRECTORY, Kind.DATA),
+    /** The default retention under which a replica has last evicted records. */
+    DEFAULTS("tidemark.defaults", Place.LOG_DIRECTORY, Kind.DATA),
     GAPS("tidemark.gaps", Place.LOG_DIRECTORY, Kind.MARKER),
     IMPORTED("tidemark.imported", Place.LOG_DIRECTORY, Kind.MARKER),
     RECOVERED("tidemark.recovered", Place.LOG_DIRECTORY, Kind.MARKER),

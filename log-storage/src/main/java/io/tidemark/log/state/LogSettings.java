@@ -2,8 +2,8 @@ package io.tidemark.log.state;
 
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.OnCorruption;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DiskReserve;
-import io.tidemark.log.segment.RetentionRules;
 import io.tidemark.log.segment.RollPolicy;
 
 /** Owns the configuration in force for an open log. Thread-safe. */

@@ -4,7 +4,7 @@ import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.SizeLimitException;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.segment.RetentionRules;
+import io.tidemark.log.retention.RetentionRules;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

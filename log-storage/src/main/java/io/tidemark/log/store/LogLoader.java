@@ -299,7 +299,7 @@ public final class LogLoader {
             final OpenLog log = new OpenLog(owners, recovered, use.isShared(), listener);
             if (context.replicaLimits() != null) {
                 if (!found.isNew()) {
-                    log.retention().eviction().load();
+                    log.retention().eviction().load(logStart);
                 }
                 log.retention()
                         .ages()

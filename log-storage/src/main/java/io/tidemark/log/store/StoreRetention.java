@@ -2,6 +2,8 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.clean.LogEviction;
 import io.tidemark.log.clean.LogFacts;
 import io.tidemark.log.clean.RetentionDecision;
 import io.tidemark.log.clean.RetentionPolicy;
@@ -10,7 +12,6 @@ import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.Warnings;
-import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStartChange;
 import io.tidemark.log.state.SizeLimit;
@@ -25,9 +26,9 @@ import org.agrona.collections.LongArrayList;
 
 /**
  * Applies retention to all logs: decides, checkpoints the new log starts in one write, then deletes. On a full disk it
- * deletes first. A check runs at the configured interval, and earlier if a log has outgrown {@code retentionBytes} or
- * the store has grown by a part of its size limit. It applies {@code Log.scheduleDeleteBefore} in the same way.
- * Maintenance thread only.
+ * deletes first. A check runs at the configured interval. It runs earlier if a log may delete for the first time since
+ * it was opened, if a log has outgrown {@code retentionBytes}, or if the store has grown by a part of its size limit.
+ * It applies {@code Log.scheduleDeleteBefore} in the same way. Maintenance thread only.
  */
 public final class StoreRetention {
     private static final long RECOUNT_INTERVAL_MS = 1_000;
@@ -49,6 +50,7 @@ public final class StoreRetention {
     private long scheduledAtMs = Long.MIN_VALUE;
     private long grownBytes;
     private boolean isOutgrown;
+    private boolean isUnchecked;
     private boolean isRejecting;
     /** Whether the last check ran out of memory. */
     private boolean isUnfinished;
@@ -77,8 +79,8 @@ public final class StoreRetention {
         final boolean isCompacted = round.pollEnd(nowMs);
         isRejecting = pollRejection(nowMs);
         observeSizes(changed);
-        final long pauseMs = isOutgrown || pinned.needsCheck(open, grownBytes)
-                ? Math.max(PAUSE_MS, open.size() / LOGS_PER_PAUSE_MS)
+        final long pauseMs = isUnchecked || isOutgrown || pinned.needsCheck(open, grownBytes)
+                ? Math.max(isUnchecked ? 0 : PAUSE_MS, open.size() / LOGS_PER_PAUSE_MS)
                 : intervalMs;
         if (!isUnfinished && !isRejecting && !isCompacted && nowMs - lastMs < Math.min(pauseMs, intervalMs)) {
             return work;
@@ -86,6 +88,7 @@ public final class StoreRetention {
         lastMs = nowMs;
         grownBytes = 0;
         isOutgrown = false;
+        isUnchecked = false;
         isUnfinished = false;
         try {
             decide(open, nowMs);
@@ -94,8 +97,8 @@ public final class StoreRetention {
             final List<RetentionDecision> allowed = checked(wanted);
             pinned.report(logs, facts, wanted, allowed, isLimited ? bytesMax : Long.MAX_VALUE, nowMs);
             final int acted = act(allowed, nowMs);
-            // Growth is measured as a change of size, in which a deletion hides the appends that follow it.
-            isOutgrown = isLimited && acted > 0;
+            // A roll lets the next check delete. A deletion hides the growth that follows it.
+            isOutgrown = acted > 0;
             return work + acted;
         } catch (final RuntimeException | Error e) {
             isUnfinished = Runner.isOutOfMemory(e);
@@ -114,6 +117,7 @@ public final class StoreRetention {
             final OpenLog log = changed.get(i);
             grownBytes += log.retention().pollGrowth();
             isOutgrown |= log.retention().isOversized();
+            isUnchecked |= log.retention().isUnchecked();
         }
         isOutgrown |= grownBytes > bytesMax / GROWTH_PART;
     }
@@ -183,6 +187,7 @@ public final class StoreRetention {
             }
 
             logs.add(log);
+            log.retention().beginCheck();
             truncations.addLong(log.retention().truncations());
             facts.add(PinnedLogs.marked(log, log.retention().facts(nowMs)));
             decisions.add(RetentionPolicy.decide(facts.get(facts.size() - 1), log.retentionRules(), nowMs));
@@ -219,7 +224,7 @@ public final class StoreRetention {
             final OpenLog log = logs.get(i);
             work += log.tryRoll(capped.get(i).rollsActive(), nowMs);
             if (capped.get(i).dropped() > 0) {
-                prepareDeletion(log, newStart(i, decisions), newStart(i, capped), truncations.getLong(i));
+                prepareDeletion(i, newStart(i, capped), nowMs);
             }
         }
         if (due.isEmpty()) {
@@ -234,18 +239,23 @@ public final class StoreRetention {
         return work + deleteDue();
     }
 
-    /** A replica deletes more than its retention asks for only after it has stored that as an eviction. */
-    private void prepareDeletion(OpenLog log, long retainedFrom, long startOffset, long truncationsThen) {
-        final LogSegments segments = log.owners().segments();
-        final LogStartChange change = segments.startChange(startOffset, truncationsThen);
+    /** A replica deletes what another one may keep only as an eviction. */
+    private void prepareDeletion(int number, long startOffset, long nowMs) {
+        final OpenLog log = logs.get(number);
+        final LogStartChange change = log.owners().segments().startChange(startOffset, truncations.getLong(number));
+        final LogEviction eviction = log.retention().eviction();
+        final long retainedFrom = newStart(number, decisions);
+        final RetentionDecision ofOthers = RetentionPolicy.decide(facts.get(number), eviction.keptByOthers(), nowMs);
+        final long sharedStart = Math.min(retainedFrom, facts.get(number).startOffsetWithout(ofOthers.dropped()));
         try {
-            if (startOffset > retainedFrom && log.owners().context().replicaLimits() != null) {
-                log.retention().eviction().evict(retainedFrom, change);
+            if (startOffset <= sharedStart
+                    || log.owners().context().replicaLimits() == null
+                    || eviction.evict(sharedStart, change, startOffset > retainedFrom)) {
+                due.put(log, change);
+            } else {
+                log.retention().delete(startOffset, change.truncations());
             }
-            due.put(log, change);
-        } catch (final NoSpaceException e) {
-            due.put(log, segments.startChange(retainedFrom, truncationsThen));
-        } catch (final IOException e) {
+        } catch (final IOException | StorageException e) {
             onFailure(log, e);
         }
     }

@@ -26,6 +26,7 @@ import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TimestampType;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.move.Store;
 import io.tidemark.partition.LagLimit;
 import io.tidemark.partition.ProducerMemory;
@@ -127,10 +128,11 @@ public final class BrokerAgents {
                 dependencies.epochClock(),
                 dependencies.random(),
                 controllerSettings(config.controller(), topicDefaults(config)),
-                () -> count(dependencies.epochClock(), config.dataBytesMax()),
+                () -> count(dependencies.epochClock(), config),
                 ensemble::members,
                 monitor,
                 throttle));
+        maintenance.useMetadata(conductor::image);
         maintenance.eachCycle(nowNs -> {
             conductor.checkLiveness(nowNs);
             this.coordination.maintainWatches(nowNs);
@@ -208,7 +210,8 @@ public final class BrokerAgents {
                 config.deleteTopicEnable(),
                 isContinuing,
                 MemoryShare.PARTITIONS.of(config.memoryBytes()),
-                store.fileNames());
+                store.fileNames(),
+                new RetentionRules(config.retentionAge().toMillis(), config.retentionBytes()));
     }
 
     private void reportMemory(BrokerConfig config) {
@@ -377,11 +380,15 @@ public final class BrokerAgents {
         return portOverride == 0 ? boundPort : portOverride;
     }
 
-    private Map<String, Long> count(EpochClock clock, long dataBytesMax) {
+    private Map<String, Long> count(EpochClock clock, BrokerConfig config) {
         Map<String, Long> counters = new TreeMap<>(LaneCounters.sum(laneCounters));
         coordination.addTo(counters);
         counters.put("disk.low", store.isLowOnSpace() ? 1L : 0L);
-        counters.put("data.bytes.max", dataBytesMax == LogConfig.UNLIMITED ? -1 : dataBytesMax);
+        Map.of(
+                        "data.bytes.max", config.dataBytesMax(),
+                        "retention.ms", config.retentionAge().toMillis(),
+                        "retention.bytes", config.retentionBytes())
+                .forEach((key, limit) -> counters.put(key, limit == LogConfig.UNLIMITED ? -1 : limit));
         counters.put("requests.denied", security.access().denials());
         certificates().secondsLeft(clock.time()).ifPresent(left -> counters.put("certificate.expiry.seconds", left));
         counters.put("log.bytes.scrubbed", store.scrubbedBytes());

@@ -3,6 +3,7 @@ package io.tidemark.conductor.session;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.Endpoint;
 import io.tidemark.log.FileNames;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.metadata.Release;
 import io.tidemark.wire.Schema;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param storageId identifies the data directory
  * @param sessionTtl the requested session timeout
  * @param outlivesSessions whether an incarnation keeps serving between session expiry and the next registration
+ * @param retention the defaults for topics that set none
  */
 public record BrokerProfile(
         int brokerId,
@@ -30,7 +32,8 @@ public record BrokerProfile(
         boolean outlivesSessions,
         @Nullable Endpoint kafka,
         long partitionMemoryBytes,
-        FileNames fileNames) {
+        FileNames fileNames,
+        RetentionRules retention) {
     BrokerRegistration at(long incarnation, BrokerDirectory.Kept kept) {
         return new BrokerRegistration(
                 brokerId,
@@ -49,6 +52,7 @@ public record BrokerProfile(
                 partitionMemoryBytes,
                 fileNames,
                 true,
-                Release.CURRENT);
+                Release.CURRENT,
+                retention);
     }
 }

@@ -34,6 +34,8 @@ public enum MetricName {
     CONTROLLER_TERMS(COUNTER, "Times that this broker became the controller"),
     BROKER_SUSPICIONS(COUNTER, "Times that this broker began to suspect a silent broker"),
     DATA_BYTES_MAX(GAUGE, "The size limit of all logs, or -1"),
+    RETENTION_MS(GAUGE, "The broker's default of `retention.ms` that is in effect, or -1"),
+    RETENTION_BYTES(GAUGE, "The broker's default of `retention.bytes`, or -1"),
     LOG_TRUNCATIONS(COUNTER, "Log truncations"),
     LOG_BYTES_SCRUBBED(COUNTER, "Bytes of closed segments verified"),
     COPY_OFFSETS(COUNTER, "Offsets copied by the replicas that are being added to this broker, sampled every second"),

@@ -7,6 +7,7 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
 import io.tidemark.partition.EpochHistory;
 import io.tidemark.partition.PartitionFollower;
+import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.context.LaneCounters;
 import io.tidemark.pipeline.context.LaneFaults;
 import io.tidemark.pipeline.event.FetchReply;
@@ -16,9 +17,13 @@ import io.tidemark.transport.ReceivedBatches;
 import io.tidemark.wire.ErrorCode;
 import java.util.function.LongConsumer;
 import org.agrona.DirectBuffer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Applies a leader's fetch replies as a follower: appends batches, truncates a divergent log, or restarts the log. */
 final class FollowerAppends {
+    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
+
     private final LaneCounters counters;
     private final LaneFaults faults;
     private final FullLogs fullLogs;
@@ -115,6 +120,7 @@ final class FollowerAppends {
             event.fail(ErrorCode.DIVERGED, null);
             return;
         }
+        long start = partition.log.logStartOffset();
         faults.touch(partition);
         try {
             if (target < partition.log.logEndOffset()
@@ -122,6 +128,9 @@ final class FollowerAppends {
                     && truncate(event, partition, target, partition.log::truncateTo)) {
                 // Otherwise a retry of a truncated batch would count as a duplicate once this broker leads (R11).
                 ProducerReplay.rebuild(partition.handle.producers(), partition.log);
+                if (epoch == EpochHistory.NO_EPOCH) {
+                    logGivenUp(partition, start, epochEnd, epochEnd);
+                }
             }
         } catch (StorageException e) {
             faults.onStorageError(event, partition, e);
@@ -135,6 +144,7 @@ final class FollowerAppends {
             return;
         }
         long leaderStart = event.fetchReply.logStartOffset();
+        long start = partition.log.logStartOffset();
         long logEndOffset = partition.log.logEndOffset();
         boolean empty = new LogEpochs(partition.log).lastBatchEpoch() == EpochHistory.NO_EPOCH;
         if (leaderStart < 0 || (logEndOffset >= leaderStart && !empty)) {
@@ -150,9 +160,23 @@ final class FollowerAppends {
         try {
             if (truncate(event, partition, leaderStart, restart)) {
                 partition.handle.producers().clear();
+                logGivenUp(partition, start, logEndOffset, leaderStart);
             }
         } catch (StorageException e) {
             faults.onStorageError(event, partition, e);
+        }
+    }
+
+    private static void logGivenUp(LanePartition partition, long fromOffset, long toOffset, long leaderStart) {
+        if (fromOffset < toOffset) {
+            LOG.warn(
+                    "The replica of {} cannot continue its log, and starts again at its leader's log start:"
+                            + " givenUpOffsets=[{}, {}), leaderLogStartOffset={}; the leader has deleted the records"
+                            + " that would connect the two logs",
+                    partition.log.partition(),
+                    fromOffset,
+                    toOffset,
+                    leaderStart);
         }
     }
 

@@ -1,6 +1,6 @@
 package io.tidemark.pipeline.event;
 
-import io.tidemark.log.Eviction;
+import io.tidemark.log.retention.Eviction;
 import java.util.Objects;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +82,7 @@ public final class FetchReply {
         return divergingEndOffset;
     }
 
-    /** Returns what the leader lacks only because of a size limit. The range may be empty. */
+    /** Returns what the leader lacks only because of a broker's own settings. The range may be empty. */
     public Eviction eviction() {
         return Objects.requireNonNull(eviction);
     }

@@ -154,7 +154,6 @@ public final class ProgressStage {
                 PartitionLeader leader = leading.get(i).progress.leader();
                 if (leader != null) {
                     leader.tick(nowNs);
-                    EvictedRecords.listLargest(leading.get(i).served, leader, nowNs);
                     EvictedRecords.yieldLeadership(leading.get(i).served, nowNs);
                     if (leading.get(i).served.advanceTombstoneLimit(leader.state())) {
                         fetches.onOffsetUpdate(leading.get(i).served);
@@ -231,7 +230,6 @@ public final class ProgressStage {
         int requested = event.offsets.leaderEpoch();
         // Read before the check for an eviction, which could otherwise raise it in between.
         long logStartOffset = partition.log.logStartOffset();
-        boolean awaitsLarger = EvictedRecords.awaitsLarger(partition.served);
         if (requested != ANY_EPOCH && requested > epoch) {
             event.fail(ErrorCode.UNKNOWN_EPOCH, null);
         } else if (leader == null) {
@@ -239,14 +237,10 @@ public final class ProgressStage {
         } else if (requested != ANY_EPOCH && requested < epoch) {
             event.fail(ErrorCode.STALE_EPOCH, null);
         } else if (leader.endOffsetForClients() == PartitionLeader.NO_OFFSET
-                || EvictedRecords.mayYield(partition.served)
-                || (awaitsLarger && event.offsets.findTimestamp() >= 0)) {
+                || EvictedRecords.mayYield(partition.served)) {
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);
         } else {
-            event.offsetsResult.accepted(
-                    awaitsLarger ? partition.served.partitionStartOffset() : logStartOffset,
-                    leader.endOffsetForClients(),
-                    epoch);
+            event.offsetsResult.accepted(logStartOffset, leader.endOffsetForClients(), epoch);
             offsetLookup.find(event, partition, leader.state());
         }
     }
@@ -419,6 +413,7 @@ public final class ProgressStage {
     private void onBrokers(ReplicationEvent event) {
         List<BrokerRegistration> live = event.command.brokers();
         fetcher.onBrokers(live, nowNs);
+        fetches.onBrokers(live);
         ArrayList<Replica> replicas = new ArrayList<>(live.size());
         for (BrokerRegistration registration : live) {
             Replica replica = new Replica(registration.broker(), registration.incarnation());

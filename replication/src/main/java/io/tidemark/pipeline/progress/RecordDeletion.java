@@ -33,9 +33,7 @@ final class RecordDeletion {
             event.fail(ErrorCode.NOT_LEADER, null);
             return;
         }
-        // Evicted records were committed. A replica that the ISR needs may be waiting for their deletion (R36).
-        long logStart = partition.log.logStartOffset();
-        long end = requested > 0 && requested <= logStart ? logStart : leader.endOffsetForClients();
+        long end = leader.endOffsetForClients();
         if (end == PartitionLeader.NO_OFFSET) {
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);
         } else if (requested < HIGH_WATERMARK || requested > end) {

@@ -17,6 +17,7 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.FileNames;
 import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
@@ -592,7 +593,8 @@ class BrokerSessionTest {
                             outlivesSessions,
                             null,
                             0,
-                            FileNames.CASE_SENSITIVE),
+                            FileNames.CASE_SENSITIVE,
+                            RetentionRules.KEEP_ALL),
                     cluster.random(),
                     this);
             BrokersWatch.open(client, broker, queue, new BrokersWatch.Events() {

@@ -17,6 +17,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.FileNames;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
@@ -259,7 +260,8 @@ class ControlledShutdownStepsTest {
                             false,
                             null,
                             0,
-                            FileNames.CASE_SENSITIVE),
+                            FileNames.CASE_SENSITIVE,
+                            RetentionRules.KEEP_ALL),
                     cluster.random(),
                     this);
             shutdown = new ControlledShutdown(1, LIMIT.toNanos(), view, session, calls, this);

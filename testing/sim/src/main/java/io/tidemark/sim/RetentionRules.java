@@ -1,5 +1,6 @@
 package io.tidemark.sim;
 
+import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.Log;
 import io.tidemark.log.ReplicaRetention.Ages;
 import io.tidemark.pipeline.LaneView.ReplicaView;
@@ -7,7 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 
 /** Checks the replicas of {@link RetentionWorkload}'s partition against the rules of retention (D-15 to D-17). */
 final class RetentionRules {
@@ -19,18 +22,37 @@ final class RetentionRules {
     /** For the time that a leader's report spends in the network. */
     private static final long LATE_MS = 5_000;
 
+    /** A batch has one record. */
+    private static final long RECORD_BYTES_MAX = 1024;
+
     private final SimCluster cluster;
-    private final Map<Integer, Kept> kept = new TreeMap<>();
     private final Map<Integer, Long> clocksNs = new TreeMap<>();
     private final Map<Long, Long> sentAtMs = new TreeMap<>();
+    private final List<Deletion> deletions = new ArrayList<>();
+
+    /** The highest log end of a leader since the last loss, by the time when it was first seen. */
+    private final NavigableMap<Long, Long> endsAtMs = new TreeMap<>();
+
+    /** By broker id, the offset below which that broker may lack records that others keep. */
+    private final Map<Integer, Long> mayLackBelow = new TreeMap<>();
+
+    private final Map<Integer, Copy> copies = new TreeMap<>();
 
     /** Clocks that always follow the fastest and the slowest broker. */
     private long fastestNs;
 
     private long slowestNs;
+
+    /** The offset below which every replica may delete. */
     private long deletableBelow;
 
-    private record Kept(Log log, long fromOffset, long toOffset) {}
+    private long highestLeaderStart;
+    private int lossEpoch = -1;
+
+    private record Deletion(long belowOffset, CompletableFuture<?> request) {}
+
+    /** Changes when a log is opened or truncated. */
+    private record Copy(Log log, long truncations) {}
 
     RetentionRules(SimCluster cluster) {
         this.cluster = cluster;
@@ -40,13 +62,23 @@ final class RetentionRules {
         return fastestNs / MILLISECOND_NS;
     }
 
+    long deletableBelow() {
+        return deletableBelow;
+    }
+
     void onAcknowledged(long offset, long sentMs) {
         sentAtMs.put(offset, sentMs);
     }
 
-    /** Called before an operator or the topic's retention may delete records. */
+    /** Called before the topic's retention may delete records. */
     void allowDeletion(long belowOffset) {
         deletableBelow = Math.max(deletableBelow, belowOffset);
+    }
+
+    /** A request may also delete the records of a later history, unless it has succeeded before the loss. */
+    void allowDeletion(long belowOffset, CompletableFuture<?> request) {
+        allowDeletion(belowOffset);
+        deletions.add(new Deletion(belowOffset, request));
     }
 
     void advanceClocks() {
@@ -60,29 +92,92 @@ final class RetentionRules {
         slowestNs += passed.getMin();
     }
 
-    /** A broker without a size limit keeps the committed records that it has. A new copy counts once it is in sync. */
-    void checkKept(SimBroker broker, ReplicaView view, SeenRecord state) {
-        if (cluster.sizeLimits.containsKey(broker.id)) {
-            if (view.logStartOffset() > deletableBelow) {
-                cluster.oracle().sometimes().reached("records evicted by a size limit");
+    /**
+     * No record goes early. A member of the ISR lacks a record only if an operator has deleted it, if the broker's own
+     * settings do not keep it, or if its leader lacked it when the broker began to copy. It tells others to delete only
+     * what an operator has deleted, or what no replica's default keeps.
+     */
+    void checkKept(Map<SimBroker, ReplicaView> replicas, SeenRecord state) {
+        for (ReplicaView view : replicas.values()) {
+            if (view.role().equals("LEADER") && view.leaderEpoch() >= Math.max(lossEpoch, state.lossEpoch())) {
+                onLeader(view, state.lossEpoch());
             }
-            return;
         }
-        Kept before = kept.get(broker.id);
-        if (before != null
-                && before.log == view.log()
-                && state.lossEpoch() < 0
-                && view.logStartOffset() > Math.max(before.fromOffset, deletableBelow)
-                && before.toOffset > deletableBelow) {
+        allowDeletion(state.assignment().stream()
+                .mapToLong(id -> expiredBelow(cluster.broker(id)))
+                .min()
+                .orElseThrow());
+        replicas.forEach((broker, view) -> {
+            Copy copy = new Copy(view.log(), LogProbe.truncations(view.log()));
+            long start = view.logStartOffset();
+            long copiedFrom = copy.equals(copies.put(broker.id, copy)) ? 0 : Math.min(start, highestLeaderStart);
+            long own = broker.limits.hasSizeLimit() ? start : expiredBelow(broker);
+            mayLackBelow.merge(broker.id, Math.max(own, copiedFrom), Math::max);
+            if (state.lossEpoch() == lossEpoch
+                    && !cluster.oracle().repairs().isRolledBack()
+                    && SeenRecord.incarnationIn(state.isr(), broker.id) == view.incarnation()) {
+                checkMember(broker, view);
+            }
+        });
+    }
+
+    private void checkMember(SimBroker broker, ReplicaView view) {
+        long partitionStart = view.log().replicaRetention().partitionStartOffset();
+        long allowed = Math.max(deletableBelow, mayLackBelow.getOrDefault(broker.id, 0L));
+        if (partitionStart > deletableBelow || view.logStartOffset() > allowed) {
             throw new SimViolation(
                     "D-15",
-                    "a broker without a size limit has deleted records: broker=" + broker.id + ", fromOffset="
-                            + before.fromOffset + ", " + view);
+                    "records were deleted early: broker=" + broker.id + ", " + broker.limits + ", partitionStart="
+                            + partitionStart + ", deletableBelow=" + deletableBelow + ", mayLackBelow=" + allowed
+                            + ", lossEpoch=" + lossEpoch + ", " + view);
         }
-        boolean isInSync = SeenRecord.incarnationIn(state.isr(), broker.id) == view.incarnation();
-        if (view.highWatermark() > view.logStartOffset() && (isInSync || view.logStartOffset() == 0)) {
-            kept.put(broker.id, new Kept(view.log(), view.logStartOffset(), view.highWatermark()));
+        if (partitionStart < view.logStartOffset()) {
+            cluster.oracle().sometimes().reached("records evicted from one broker");
         }
+    }
+
+    /** After a loss, only the records that were written since then are checked. */
+    private void onLeader(ReplicaView leader, int declaredLossEpoch) {
+        if (declaredLossEpoch > lossEpoch) {
+            lossEpoch = declaredLossEpoch;
+            deletableBelow = leader.log().endOffsetForEpoch(lossEpoch - 1).endOffset();
+            deletions.removeIf(one -> one.request.isDone() && !one.request.isCompletedExceptionally());
+            deletions.forEach(one -> allowDeletion(one.belowOffset));
+            endsAtMs.clear();
+            mayLackBelow.clear();
+            highestLeaderStart = 0;
+        }
+        highestLeaderStart = Math.max(highestLeaderStart, leader.logStartOffset());
+        if (leader.logEndOffset() > endAt(nowMs())) {
+            endsAtMs.put(nowMs(), leader.logEndOffset());
+        }
+    }
+
+    private long endAt(long timeMs) {
+        Map.Entry<Long, Long> end = endsAtMs.floorEntry(timeMs);
+        return end == null ? 0 : end.getValue();
+    }
+
+    /** The defaults of a broker's earlier process count until every other broker has seen that process end. */
+    private long expiredBelow(SimBroker broker) {
+        long offset = expiredBelow(broker.limits.retentionMs(), broker.limits.retentionBytes());
+        for (SimBroker other : cluster.brokers()) {
+            SimBroker.BrokerProcess process = other.process();
+            BrokerRegistration seen = process == null
+                    ? null
+                    : process.broker.conductor().image().brokers().get(broker.id);
+            if (seen != null && seen.retention() != null) {
+                offset = Math.max(
+                        offset,
+                        expiredBelow(
+                                seen.retention().ageMaxMs(), seen.retention().bytesMax()));
+            }
+        }
+        return offset;
+    }
+
+    private long expiredBelow(long retentionMs, long retentionBytes) {
+        return Math.max(endAt(nowMs() - retentionMs + EARLY_MS), endAt(nowMs()) - retentionBytes / RECORD_BYTES_MAX);
     }
 
     /** No replica takes a record for older than it is. */

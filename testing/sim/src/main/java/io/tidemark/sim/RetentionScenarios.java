@@ -3,24 +3,28 @@ package io.tidemark.sim;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
 
-import io.tidemark.client.ConsumedRecord;
-import io.tidemark.client.Consumer;
-import io.tidemark.client.ConsumerConfig;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
 
-/** Retention on brokers with unequal size limits (R36), and on replicas that move (R37). */
+/** Retention on brokers with unequal limits (R36), and on replicas that move (R37). */
 final class RetentionScenarios {
-    private static final long LIMIT_BYTES = 100_000;
+    private static final BrokerLimits SMALL = BrokerLimits.ofSize(100_000);
+    private static final BrokerLimits SHORT = BrokerLimits.ofAge(5_000);
 
     // D-15: the preferred leader has a limit. It also leads again after a restart without that limit.
     void shouldKeepWhatASmallLeaderEvicts(Scenario scenario) {
+        keepWhatALeaderEvicts(scenario, SMALL);
+    }
+
+    // D-15: the same with a default retention.
+    void shouldKeepWhatALeaderWithAShortDefaultEvicts(Scenario scenario) {
+        keepWhatALeaderEvicts(scenario, SHORT);
+    }
+
+    private static void keepWhatALeaderEvicts(Scenario scenario, BrokerLimits limits) {
         RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
         SimBroker small = bulk.leader();
-        limit(scenario, bulk, small, LIMIT_BYTES);
+        limit(scenario, bulk, small, limits);
         electPreferred(bulk);
         bulk.commit(200);
         bulk.await("D-15", "another leader", () -> bulk.logStart(small) > 0 && bulk.leader() != small);
@@ -29,49 +33,144 @@ final class RetentionScenarios {
         scenario.runFor(125 * SECOND_NS);
         demand("L-11", bulk.state().leaderEpoch() == epoch && bulk.isInSync(small), "the rebalance leaves the leader");
 
-        limit(scenario, bulk, small, Long.MAX_VALUE);
+        limit(scenario, bulk, small, BrokerLimits.USUAL);
         electPreferred(bulk);
-        scenario.runFor(2 * SECOND_NS);
+        demand("D-15", bulk.firstRead() == 0, "a consumer gets every record");
         bulk.finish();
     }
 
-    // D-15: the only broker without a limit is down while the others evict past its log end.
-    void shouldKeepALogThatEndsBeforeTheEvictedRecords(Scenario scenario) {
+    // D-15: equal defaults delete from all replicas and move no leader, also while a broker is down.
+    void shouldDeleteEverywhereWithEqualDefaults(Scenario scenario) {
+        RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
+        scenario.cluster.brokers().forEach(broker -> limit(scenario, bulk, broker, SHORT));
+        electPreferred(bulk);
+        int epoch = bulk.state().leaderEpoch();
+        bulk.commit(100);
+        bulk.await("L-13", "the deletion", () -> bulk.partitionStart(bulk.leader()) == 100);
+
+        SimBroker absent = scenario.replica(0, bulk.leader());
+        scenario.kill(absent);
+        bulk.commit(100);
+        bulk.await("L-13", "the eviction", () -> bulk.logStart(bulk.leader()) == 200);
+        demand("D-15", bulk.partitionStart(bulk.leader()) == 100, "the absent broker may return with another default");
+        scenario.restart(absent);
+        bulk.finish();
+        demand("L-11", bulk.state().leaderEpoch() == epoch, "the leader stays");
+    }
+
+    // L-10, L-13: a shorter default reaches one broker after the other. The first one yields meanwhile.
+    void shouldApplyANewDefaultOfAllBrokers(Scenario scenario) {
+        RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
+        SimBroker preferred = bulk.leader();
+        bulk.commit(100);
+        limit(scenario, bulk, preferred, SHORT);
+        bulk.await("L-13", "the eviction", () -> bulk.logStart(preferred) == 100);
+        electPreferred(bulk);
+        bulk.await("D-15", "another leader", () -> bulk.leader() != preferred);
+
+        SimBroker last = bulk.leader();
+        limit(scenario, bulk, scenario.replica(0, preferred, last), SHORT);
+        limit(scenario, bulk, last, SHORT);
+        bulk.await("L-10", "the preferred leader", () -> bulk.leader() == preferred);
+        scenario.cluster
+                .brokers()
+                .forEach(broker -> bulk.await("L-13", "the deletion", () -> bulk.logStart(broker) == 100));
+    }
+
+    // L-21: the only broker without a limit is down while the others evict past its log end.
+    void shouldRejoinBehindTheEvictedRecords(Scenario scenario) {
         RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
         SimBroker large = missEvictions(scenario, bulk, List.of(1, 2));
-        scenario.runFor(5 * SECOND_NS);
-        demand("D-15", bulk.logStart(large) == 0 && !bulk.isInSync(large), "the replica keeps its log");
-
-        bulk.deleteRecords(bulk.logStart(bulk.leader()));
-        bulk.finish();
+        bulk.awaitRecovery();
+        demand("L-21", bulk.logStart(large) > 20, "the replica has started again");
     }
 
-    // D-15: the small broker leads alone, and a large one returns with an empty disk before the other.
-    void shouldWaitForTheEvictedRecordsOfAnAbsentReplica(Scenario scenario) {
+    // L-21: the only broker with the oldest records is down. They are readable again when it returns.
+    void shouldServeReadsWhileTheLargestBrokerIsDown(Scenario scenario) {
         RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
-        SimBroker small = scenario.cluster.broker(1);
-        SimBroker complete = scenario.cluster.broker(2);
-        SimBroker replaced = scenario.cluster.broker(3);
-        limit(scenario, bulk, small, LIMIT_BYTES);
+        List.of(1, 2).forEach(id -> limit(scenario, bulk, scenario.cluster.broker(id), SMALL));
         bulk.commit(200);
-        scenario.kill(complete);
-        scenario.replaceDisk(replaced);
-        scenario.await("the small leader", () -> bulk.leader() == small);
+        SimBroker large = scenario.cluster.broker(3);
+        scenario.kill(large);
+        scenario.awaitUnregistered(large);
+        bulk.awaitRecovery();
 
-        Consumer consumer = bulk.client.consumer(ConsumerConfig.builder().build());
-        consumer.assign(RetentionWorkload.TOPIC);
-        consumer.seekToBeginning();
-        List<ConsumedRecord> read = new ArrayList<>();
-        BooleanSupplier hasRead = () -> read.addAll(consumer.poll(Duration.ZERO));
-        demand("D-15", !scenario.cluster.await(3 * SECOND_NS, hasRead), "the consumer waits");
+        scenario.restart(large);
+        bulk.awaitRecovery();
+        demand("D-15", bulk.firstRead() == 0, "a consumer gets every record");
+    }
+
+    // D-15: an empty replica can reach only the small broker, which leads for a moment.
+    void shouldStartNoCopyDuringAHandover(Scenario scenario) {
+        RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
+        SimBroker small = bulk.leader();
+        limit(scenario, bulk, small, SMALL);
+        bulk.commit(200);
+        SimBroker complete = bulk.leader();
+        SimBroker empty = scenario.replica(0, small, complete);
+        scenario.cut(complete, empty);
+        scenario.replaceDisk(empty);
+        scenario.runFor(SECOND_NS);
+        electPreferred(bulk);
+        bulk.await("D-15", "the handover", () -> bulk.leader() == complete);
+
+        scenario.heal(complete, empty);
+        bulk.awaitRecovery();
+        demand("D-15", bulk.logStart(empty) == 0, "the copy is complete");
+    }
+
+    // D-15: a copy that began after all records were evicted leads when the only complete replica returns.
+    void shouldContinueALogThatEndsAtTheStartOfACopy(Scenario scenario) {
+        RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
+        SimBroker brief = scenario.cluster.broker(1);
+        SimBroker copy = scenario.cluster.broker(2);
+        SimBroker complete = scenario.cluster.broker(3);
+        limit(scenario, bulk, brief, SHORT);
+        bulk.commit(50);
+        bulk.await("L-13", "the eviction", () -> bulk.logStart(brief) == 50);
+        scenario.kill(complete);
+        scenario.replaceDisk(copy);
+        bulk.await("L-21", "the copy", () -> bulk.isInSync(copy));
+        scenario.kill(brief);
+        bulk.await("L-02", "the copy as the leader", () -> bulk.leader() == copy);
 
         scenario.restart(complete);
-        scenario.await("records", hasRead);
-        bulk.finish();
-        demand("D-15", read.get(0).offset() == 0 && bulk.logStart(replaced) == 0, "no record is skipped");
+        bulk.awaitRecovery();
+        demand("D-15", bulk.firstRead() == 0, "a consumer gets every record");
     }
 
-    // L-04: the same with equal limits needs no operator, and moves no leader.
+    // D-15: an old member returns after an unclean election, with a log start that is in the new records.
+    void shouldForgetTheLogStartOfALostHistory(Scenario scenario) {
+        returnFromALostHistory(scenario, 40);
+    }
+
+    // D-15: the same with an empty log, which shows no divergence.
+    void shouldForgetTheLogStartOfAnEmptyLog(Scenario scenario) {
+        returnFromALostHistory(scenario, 50);
+    }
+
+    private static void returnFromALostHistory(Scenario scenario, long deletedBelow) {
+        RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
+        SimBroker old = bulk.leader();
+        SimBroker elected = scenario.replica(0, old);
+        SimBroker third = scenario.replica(1, old);
+        bulk.commit(10);
+        scenario.kill(elected);
+        bulk.commit(40);
+        bulk.await("L-02", "the deletion", bulk.deleteRecords(deletedBelow)::isDone);
+        List.of(old, third).forEach(scenario::kill);
+        scenario.restart(elected);
+        bulk.electUnclean(elected);
+        scenario.restart(third);
+        bulk.commit(50);
+
+        scenario.restart(old);
+        bulk.awaitRecovery();
+        electPreferred(bulk);
+        demand("D-15", bulk.firstRead() == 0 && bulk.logStart(old) == 0, "every replica has the new records");
+    }
+
+    // L-04: a replica rejoins behind the evictions of equal limits, which move no leader.
     void shouldRejoinBehindTheEvictionsOfAnEqualLimit(Scenario scenario) {
         RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
         SimBroker late = missEvictions(scenario, bulk, List.of(1, 2, 3));
@@ -120,7 +219,7 @@ final class RetentionScenarios {
 
     /** Returns broker 3, which has just started again. */
     private static SimBroker missEvictions(Scenario scenario, RetentionWorkload bulk, List<Integer> limited) {
-        limited.forEach(id -> limit(scenario, bulk, scenario.cluster.broker(id), LIMIT_BYTES));
+        limited.forEach(id -> limit(scenario, bulk, scenario.cluster.broker(id), SMALL));
         SimBroker absent = scenario.cluster.broker(3);
         bulk.commit(20);
         scenario.kill(absent);
@@ -130,9 +229,9 @@ final class RetentionScenarios {
         return absent;
     }
 
-    private static void limit(Scenario scenario, RetentionWorkload bulk, SimBroker broker, long bytes) {
-        scenario.cluster.sizeLimits.put(broker.id, bytes);
+    private static void limit(Scenario scenario, RetentionWorkload bulk, SimBroker broker, BrokerLimits limits) {
         scenario.kill(broker);
+        broker.limits = limits;
         scenario.restart(broker);
         scenario.await("a full ISR", () -> scenario.cluster.brokers().stream().allMatch(bulk::isInSync));
         scenario.runFor(SECOND_NS);

@@ -65,6 +65,9 @@ final class SimBroker {
     /** Applies from the next start. */
     String rack = "";
 
+    /** Those of the last process. A change applies from the next start. */
+    BrokerLimits limits = BrokerLimits.USUAL;
+
     boolean hasRunOutOfSpace;
     final SimMachine machine;
     private final SimCluster cluster;
@@ -334,7 +337,9 @@ final class SimBroker {
                 .host(machine.host)
                 .port(port)
                 .rack(rack)
-                .dataBytesMax(cluster.sizeLimits.getOrDefault(id, Long.MAX_VALUE))
+                .dataBytesMax(limits.sizeBytes())
+                .retentionAge(Duration.ofMillis(limits.retentionMs()))
+                .retentionBytes(limits.retentionBytes())
                 .replicaLagMaxRecords(parameters.lagRecords() == 0 ? Long.MAX_VALUE : parameters.lagRecords())
                 .lanes(1 + (id + starts) % parameters.lanes())
                 .sessionTtl(parameters.sessionTtl())
@@ -359,6 +364,7 @@ final class SimBroker {
     boolean start() {
         machine.powered = true;
         isDirectoryNew = false;
+        limits = cluster.nextLimits.apply(limits);
         try {
             BrokerProcess started = new BrokerProcess(config(id));
             process = started;

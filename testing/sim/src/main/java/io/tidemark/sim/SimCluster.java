@@ -4,8 +4,6 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.log.io.FileSystem;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.LoggerFactory;
@@ -43,8 +41,8 @@ final class SimCluster implements AutoCloseable {
     boolean expiresIds;
     /** Whether brokers that start later keep only one idle transactional id per coordinator on the heap. */
     boolean evictsIds;
-    /** By broker id, the size limits of brokers that start later. */
-    final Map<Integer, Long> sizeLimits = new TreeMap<>();
+    /** Gives the limits of each broker process that starts later, from those of the broker's last one. */
+    UnaryOperator<BrokerLimits> nextLimits = UnaryOperator.identity();
 
     /** Wraps the disk of each broker process that starts later. */
     UnaryOperator<FileSystem> diskWrapper = UnaryOperator.identity();

@@ -175,6 +175,10 @@ final class SimRun {
         cluster.runFor(FAULTS_NS);
         cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
         converge(cluster, nemesis);
+        if (retention != null) {
+            new RetentionMistakes(cluster, retention, seed).make();
+            converge(cluster, nemesis);
+        }
         if (transactions != null) {
             transactions.finish();
             awaitConvergence(cluster);

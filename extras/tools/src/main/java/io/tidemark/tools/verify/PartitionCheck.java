@@ -20,6 +20,7 @@ final class PartitionCheck {
     private static final String REPLICA = "tidemark.replica";
 
     private static final String EVICTED = "tidemark.evicted";
+    private static final String DEFAULTS = "tidemark.defaults";
     private static final String CLEANER = "tidemark.cleaner";
     private static final String READERS = "tidemark.readers";
     private static final String GAPS = "tidemark.gaps";
@@ -35,7 +36,7 @@ final class PartitionCheck {
             Pattern.compile("\\d{20}\\.(log|index|timeindex|txnindex|summary|snapshot|truncated|merge)"
                     + "|leader-epoch-checkpoint|partition\\.metadata"
                     + "|tidemark\\.(recovered|failed|missing|replica|cleaner|gaps|settings|truncations"
-                    + "|imported|bounds|cut|readers|positions|remote|restoring|ages|evicted)|.*\\.damaged");
+                    + "|imported|bounds|cut|readers|positions|remote|restoring|ages|evicted|defaults)|.*\\.damaged");
     static final Pattern LEFT_OVER = Pattern.compile(".*\\.(tmp|deleted|cleaned|swap|salvaged)");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
 
@@ -150,7 +151,7 @@ final class PartitionCheck {
                 checkRecovered(entry);
             } else if (name.equals(REPLICA)) {
                 checkSealed(entry, "replica metadata", "the next start rewrites it");
-            } else if (name.equals(EVICTED)) {
+            } else if (name.equals(EVICTED) || name.equals(DEFAULTS)) {
                 checkSealed(entry, "eviction file", "the broker counts all deleted records as evicted");
             } else if (name.equals(CLEANER)) {
                 checkSealed(entry, "compaction checkpoint", "the next compaction starts over and rewrites it");

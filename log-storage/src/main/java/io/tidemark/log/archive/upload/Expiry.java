@@ -3,7 +3,7 @@ package io.tidemark.log.archive.upload;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.SettingsFile;
-import io.tidemark.log.segment.RetentionRules;
+import io.tidemark.log.retention.RetentionRules;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.tidemark.log.archive.upload;
 
-import io.tidemark.log.segment.RetentionRules;
+import io.tidemark.log.retention.RetentionRules;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;

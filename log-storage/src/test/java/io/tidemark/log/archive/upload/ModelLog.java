@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.memory.Buffers;
-import io.tidemark.log.segment.RetentionRules;
+import io.tidemark.log.retention.RetentionRules;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Map;

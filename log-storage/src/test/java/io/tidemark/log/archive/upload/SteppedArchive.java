@@ -10,7 +10,7 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.fake.MemoryObjectStore;
 import io.tidemark.log.memory.Buffers;
-import io.tidemark.log.segment.RetentionRules;
+import io.tidemark.log.retention.RetentionRules;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

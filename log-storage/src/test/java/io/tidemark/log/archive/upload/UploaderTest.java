@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.WriterFencedException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.MemoryObjectStore;
-import io.tidemark.log.segment.RetentionRules;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.watchdog.Sampled;
 import java.io.IOException;
 import java.util.ArrayDeque;

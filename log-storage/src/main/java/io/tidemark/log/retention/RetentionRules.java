@@ -1,4 +1,4 @@
-package io.tidemark.log.segment;
+package io.tidemark.log.retention;
 
 /**
  * The retention limits of a log.
@@ -9,6 +9,14 @@ package io.tidemark.log.segment;
 public record RetentionRules(long ageMaxMs, long bytesMax) {
     /** Nothing is deleted, whatever its age and size. */
     public static final RetentionRules KEEP_ALL = new RetentionRules(Long.MAX_VALUE, Long.MAX_VALUE);
+
+    /** Every record may be deleted. */
+    public static final RetentionRules KEEP_NONE = new RetentionRules(0, 0);
+
+    /** Returns whether other rules keep a record for longer, or keep more bytes. */
+    public boolean isExceededBy(RetentionRules other) {
+        return other.ageMaxMs > ageMaxMs || other.bytesMax > bytesMax;
+    }
 
     /**
      * Returns what each topic with unlimited retention may keep of a store's size limit. All undeletable logs together
