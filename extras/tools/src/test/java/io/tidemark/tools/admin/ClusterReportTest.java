@@ -111,6 +111,21 @@ class ClusterReportTest {
     }
 
     @Test
+    void shouldNameTheBrokersWhoseDefaultsDiffer() {
+        Map<String, Long> usual = Map.of("retention.ms", -1L, "retention.bytes", -1L);
+        Map<String, Long> brief = Map.of("retention.ms", 1000L, "retention.bytes", -1L);
+        // Broker 4 runs a release that reports no defaults.
+        Map<Integer, Map<String, Long>> counters = Map.of(1, usual, 2, brief, 3, usual, 4, Map.of());
+
+        assertEquals(
+                List.of("the brokers' defaults of retention.ms differ, so some keep fewer records: -1 on brokers 1, 3;"
+                        + " 1000 on brokers 2; give all brokers the same value"),
+                ClusterHealth.of(report(), counters, List.of()).problems().stream()
+                        .filter(problem -> problem.contains("defaults"))
+                        .toList());
+    }
+
+    @Test
     void shouldStateTheSameReasonInBothDescriptions() {
         List<Integer> third = List.of(3);
         List<PartitionDescription> partitions = IntStream.range(0, 11)

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -57,6 +58,8 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
         report.brokers().stream()
                 .filter(id -> !report.shares().containsKey(id))
                 .forEach(id -> problems.add("a broker is down: broker=" + id));
+        addDisagreement("retention.ms", counters, problems);
+        addDisagreement("retention.bytes", counters, problems);
         if (!report.shares().containsKey(report.cluster().controller())) {
             problems.add("there is no controller");
         }
@@ -84,6 +87,24 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
                         + disconnected.stream().map(String::valueOf).collect(Collectors.joining(","))
                         + "; the state shown may be stale");
         return new ClusterHealth(connected.isEmpty() ? "unavailable" : "degraded", List.copyOf(problems), ensemble);
+    }
+
+    /** Brokers up to release 0.6 do not report their defaults. */
+    private static void addDisagreement(String key, Map<Integer, Map<String, Long>> counters, List<String> problems) {
+        Map<Long, List<String>> brokers = new TreeMap<>();
+        new TreeMap<>(counters).forEach((id, values) -> {
+            if (values.containsKey(key)) {
+                brokers.computeIfAbsent(values.get(key), value -> new ArrayList<>())
+                        .add(id.toString());
+            }
+        });
+        if (brokers.size() > 1) {
+            problems.add("the brokers' defaults of " + key + " differ, so some keep fewer records: "
+                    + brokers.entrySet().stream()
+                            .map(same -> same.getKey() + " on brokers " + firstOf(same.getValue()))
+                            .collect(Collectors.joining("; "))
+                    + "; give all brokers the same value");
+        }
     }
 
     public boolean isHealthy() {
