@@ -185,6 +185,20 @@ class ReplicaRetentionTest {
         assertEquals(List.of(2L, 9L), starts());
     }
 
+    @Test
+    void shouldEvictIfTheDirectoryHasNoRoomForANewName() {
+        open("a", LIMIT_BYTES);
+        fileSystem.failAll(Call.RENAME, file -> true, new NoSpaceException("injected"));
+        fill(0, 10);
+        assertEquals(List.of(0L, 6L), starts());
+        assertFalse(log.isFailed());
+        assertFalse(Files.exists(root.resolve("a/orders-0/00000000000000000000.log")));
+
+        fileSystem.heal();
+        killAndOpenWithoutLimit();
+        assertEquals(List.of(0L, 6L), starts());
+    }
+
     private void rejectEvictionFiles() {
         fileSystem.failAll(Call.WRITE, file -> file.toString().contains("evicted"), new NoSpaceException("injected"));
     }

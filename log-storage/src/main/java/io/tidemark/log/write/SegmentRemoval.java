@@ -3,6 +3,7 @@ package io.tidemark.log.write;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.MergeMarker;
 import io.tidemark.log.segment.LogView;
@@ -108,6 +109,9 @@ public final class SegmentRemoval {
             fileSystem.rename(segment.path(), deleted);
         } catch (final NoSuchFileException e) {
             // Already gone; still remove the derived files.
+        } catch (final NoSpaceException e) {
+            // A new name can need a block of the directory. Readers keep their mappings of a deleted file.
+            fileSystem.delete(segment.path());
         }
         fileSystem.delete(context.files().path(segment.baseOffset(), LogFile.INDEX));
         fileSystem.delete(context.files().path(segment.baseOffset(), LogFile.TIME_INDEX));
