@@ -142,10 +142,7 @@ final class SimRun {
         boolean hasLimits = RetentionWorkload.limitBrokers(cluster, seed);
         start(cluster);
         if (cluster.hasMajorityRule) {
-            SimClient client = cluster.clients().get(0);
-            cluster.await(
-                    START_BOUND_NS,
-                    client.client().alterTopic(SimClient.TOPIC, Map.of("recovery.quorum", "majority"))::isDone);
+            allowMajority(cluster);
         }
         CompactionWorkload compaction = seed % 10 == 9 ? new CompactionWorkload(cluster) : null;
         if (compaction != null) {
@@ -206,6 +203,13 @@ final class SimRun {
         if (retention != null) {
             retention.finish();
         }
+    }
+
+    private static void allowMajority(SimCluster cluster) {
+        SimClient client = cluster.clients().get(0);
+        cluster.await(
+                START_BOUND_NS,
+                client.client().alterTopic(SimClient.TOPIC, Map.of("recovery.quorum", "majority"))::isDone);
     }
 
     void finish(SimCluster cluster, Nemesis nemesis) {
