@@ -3,6 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.session.BrokerDirectory;
 import io.tidemark.group.GroupLog;
 import io.tidemark.group.internal.transaction.TransactionCoordinator;
+import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
@@ -16,6 +17,7 @@ import io.tidemark.log.RecordCursor;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.StoreLife;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.ReplicaMetadata;
@@ -33,12 +35,13 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
@@ -76,7 +79,9 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     /** Only this agent's thread. */
     private final Map<TopicPartition, LogHandle> handles = new HashMap<>();
 
-    private final Set<Integer> seenBrokers = new ConcurrentSkipListSet<>();
+    /** Every broker that this process has seen, with the defaults of its last registration. */
+    private final Map<Integer, RetentionRules> seenDefaults = new ConcurrentSkipListMap<>();
+
     private final AtomicLong corruptOpens = new AtomicLong();
 
     private volatile FaultReporter faultReporter = (faults, next) -> CompletableFuture.completedStage(List.of());
@@ -131,7 +136,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         commands.wakeUp(task);
     }
 
-    /** Sets where retention learns the defaults of other brokers. Must be called before the thread starts. */
+    /** Sets where retention finds the settings and replicas of a topic. Must be called before the thread starts. */
     public void useMetadata(Supplier<ClusterImage> latest) {
         image = latest;
     }
@@ -277,7 +282,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         // Nothing at or above the last stable offset is deleted, and nothing at all before there is one.
         Log log = store.openReplica(topicPartition, topicId, logConfig, gauge);
         PartitionId id = new PartitionId(topicId, topicPartition.partition());
-        log.replicaRetention().compareWith(() -> TopicLogConfig.keptByOthers(image.get(), id, brokerId));
+        log.replicaRetention().compareWith(() -> TopicLogConfig.keptByOthers(image.get(), id, brokerId, seenDefaults));
         ProducerTable producers = new ProducerTable(producerMemory);
         try {
             // Checked after the open, which may be what finds the loss.
@@ -537,14 +542,15 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         return metadataCheckpoint;
     }
 
-    /** Adds brokers to the next checkpoints. */
-    void brokersSeen(Set<Integer> ids) {
-        seenBrokers.addAll(ids);
+    /** Adds brokers to the next checkpoints, and remembers their default retention. */
+    void brokersSeen(Map<Integer, BrokerRegistration> registered) {
+        registered.forEach((id, broker) ->
+                seenDefaults.put(id, Objects.requireNonNullElse(broker.retention(), RetentionRules.KEEP_ALL)));
     }
 
     @Override
     public void saveMetadataCheckpoint(MetadataCheckpoint checkpoint) {
-        checkpointBrokers = List.copyOf(seenBrokers);
+        checkpointBrokers = List.copyOf(seenDefaults.keySet());
         metadataCheckpoint = checkpoint;
         commands.execute(
                 () -> tryCheckpoint(() -> store.life().saveMetadataCheckpoint(metadataCheckpoint, checkpointBrokers)));

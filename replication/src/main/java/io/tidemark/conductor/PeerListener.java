@@ -35,7 +35,7 @@ record PeerListener(
                 .filter(broker -> !registered.containsKey(broker) && needsFailover(broker))
                 .forEach(this::abortMove);
         view.brokers(registered);
-        state.context().maintenance().brokersSeen(registered.keySet());
+        state.context().maintenance().brokersSeen(view.registrations());
         state.log().changes().brokersChanged();
         lanes.sendBrokers(view);
         controller.brokersChanged(plane.nowNs());

@@ -1,6 +1,5 @@
 package io.tidemark.conductor;
 
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
@@ -12,7 +11,6 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Applies a topic's overrides to the broker's log settings. */
@@ -56,9 +54,10 @@ public final class TopicLogConfig {
 
     /**
      * Returns the longest retention that a partition may have on another broker: the topic's, or else the highest
-     * default. A broker that is down or runs an earlier release may have any default (R36).
+     * default. A broker whose default is unknown may have any (R36).
      */
-    static RetentionRules keptByOthers(ClusterImage image, PartitionId id, int self) {
+    static RetentionRules keptByOthers(
+            ClusterImage image, PartitionId id, int self, Map<Integer, RetentionRules> known) {
         TopicConfig topic = image.topic(id.topicId()).map(TopicState::config).orElse(null);
         PartitionState state = image.partition(id).map(VersionedState::state).orElse(null);
         if (topic == null || state == null) {
@@ -69,9 +68,7 @@ public final class TopicLogConfig {
         for (int broker : Stream.concat(state.assignment().stream(), state.adding().stream())
                 .toList()) {
             if (broker != self) {
-                RetentionRules defaults = Optional.ofNullable(image.brokers().get(broker))
-                        .map(BrokerRegistration::retention)
-                        .orElse(RetentionRules.KEEP_ALL);
+                RetentionRules defaults = known.getOrDefault(broker, RetentionRules.KEEP_ALL);
                 ageMs = Math.max(ageMs, defaults.ageMaxMs());
                 bytes = Math.max(bytes, defaults.bytesMax());
             }

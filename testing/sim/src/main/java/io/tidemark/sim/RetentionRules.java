@@ -5,6 +5,7 @@ import io.tidemark.log.Log;
 import io.tidemark.log.ReplicaRetention.Ages;
 import io.tidemark.pipeline.LaneView.ReplicaView;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -37,6 +38,7 @@ final class RetentionRules {
     private final Map<Integer, Long> mayLackBelow = new TreeMap<>();
 
     private final Map<Integer, Copy> copies = new TreeMap<>();
+    private final Map<SimProcess, Map<Integer, BrokerRegistration>> lastSeen = new LinkedHashMap<>();
 
     /** Clocks that always follow the fastest and the slowest broker. */
     private long fastestNs;
@@ -52,7 +54,7 @@ final class RetentionRules {
     private record Deletion(long belowOffset, CompletableFuture<?> request) {}
 
     /** Changes when a log is opened or truncated. */
-    private record Copy(Log log, long truncations) {}
+    private record Copy(Log log, long truncations, BrokerLimits limits) {}
 
     RetentionRules(SimCluster cluster) {
         this.cluster = cluster;
@@ -103,15 +105,26 @@ final class RetentionRules {
                 onLeader(view, state.lossEpoch());
             }
         }
+        lastSeen.keySet().removeIf(SimProcess::isDead);
+        for (SimBroker broker : cluster.brokers()) {
+            SimBroker.BrokerProcess process = broker.process();
+            if (process != null) {
+                lastSeen.computeIfAbsent(process, unused -> new TreeMap<>())
+                        .putAll(process.broker.conductor().image().brokers());
+            }
+        }
         allowDeletion(state.assignment().stream()
                 .mapToLong(id -> expiredBelow(cluster.broker(id)))
                 .min()
                 .orElseThrow());
         replicas.forEach((broker, view) -> {
-            Copy copy = new Copy(view.log(), LogProbe.truncations(view.log()));
+            Copy copy = new Copy(view.log(), LogProbe.truncations(view.log()), broker.limits);
+            Copy before = copies.put(broker.id, copy);
             long start = view.logStartOffset();
-            long copiedFrom = copy.equals(copies.put(broker.id, copy)) ? 0 : Math.min(start, highestLeaderStart);
-            long own = broker.limits.hasSizeLimit() ? start : expiredBelow(broker);
+            long copiedFrom = copy.equals(before) ? 0 : Math.min(start, highestLeaderStart);
+            // The last process may have evicted just before it ended.
+            boolean hasSizeLimit = broker.limits.hasSizeLimit() || (before != null && before.limits.hasSizeLimit());
+            long own = hasSizeLimit ? start : expiredBelow(broker);
             mayLackBelow.merge(broker.id, Math.max(own, copiedFrom), Math::max);
             if (state.lossEpoch() == lossEpoch
                     && !cluster.oracle().repairs().isRolledBack()
@@ -158,19 +171,16 @@ final class RetentionRules {
         return end == null ? 0 : end.getValue();
     }
 
-    /** The defaults of a broker's earlier process count until every other broker has seen that process end. */
+    /** The defaults of a broker's earlier process count until every other process has seen a later one. */
     private long expiredBelow(SimBroker broker) {
         long offset = expiredBelow(broker.limits.retentionMs(), broker.limits.retentionBytes());
-        for (SimBroker other : cluster.brokers()) {
-            SimBroker.BrokerProcess process = other.process();
-            BrokerRegistration seen = process == null
-                    ? null
-                    : process.broker.conductor().image().brokers().get(broker.id);
-            if (seen != null && seen.retention() != null) {
+        for (Map<Integer, BrokerRegistration> seen : lastSeen.values()) {
+            BrokerRegistration last = seen.get(broker.id);
+            if (last != null && last.retention() != null) {
                 offset = Math.max(
                         offset,
                         expiredBelow(
-                                seen.retention().ageMaxMs(), seen.retention().bytesMax()));
+                                last.retention().ageMaxMs(), last.retention().bytesMax()));
             }
         }
         return offset;

@@ -51,11 +51,25 @@ final class RetentionScenarios {
         SimBroker absent = scenario.replica(0, bulk.leader());
         scenario.kill(absent);
         bulk.commit(100);
-        bulk.await("L-13", "the eviction", () -> bulk.logStart(bulk.leader()) == 200);
-        demand("D-15", bulk.partitionStart(bulk.leader()) == 100, "the absent broker may return with another default");
+        bulk.await("L-13", "the next deletion", () -> bulk.partitionStart(bulk.leader()) == 200);
         scenario.restart(absent);
         bulk.finish();
         demand("L-11", bulk.state().leaderEpoch() == epoch, "the leader stays");
+    }
+
+    // D-15: two brokers get a short default while the third is down, so they never see its own.
+    void shouldKeepTheRecordsOfABrokerWithAnUnknownDefault(Scenario scenario) {
+        RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
+        bulk.commit(100);
+        SimBroker absent = scenario.cluster.broker(3);
+        scenario.kill(absent);
+        scenario.awaitUnregistered(absent);
+        List.of(1, 2).forEach(id -> limit(scenario, bulk, scenario.cluster.broker(id), SHORT));
+        bulk.await("L-13", "the eviction", () -> bulk.logStart(bulk.leader()) == 100);
+
+        scenario.restart(absent);
+        bulk.awaitRecovery();
+        demand("D-15", bulk.firstRead() == 0, "a consumer gets every record");
     }
 
     // L-10, L-13: a shorter default reaches one broker after the other. The first one yields meanwhile.
@@ -233,7 +247,11 @@ final class RetentionScenarios {
         scenario.kill(broker);
         broker.limits = limits;
         scenario.restart(broker);
-        scenario.await("a full ISR", () -> scenario.cluster.brokers().stream().allMatch(bulk::isInSync));
+        scenario.await(
+                "a full ISR",
+                () -> scenario.cluster.brokers().stream()
+                        .filter(SimBroker::isRunning)
+                        .allMatch(bulk::isInSync));
         scenario.runFor(SECOND_NS);
     }
 
