@@ -67,7 +67,9 @@ final class ClusterPrinter {
     }
 
     static void problems(PrintStream out, ClusterHealth health) {
-        health.problems().forEach(problem -> out.println("unhealthy: " + LogText.escapeWhole(problem)));
+        health.problems()
+                .forEach(problem -> out.println((ClusterHealth.isWarning(problem) ? "warning: " : "unhealthy: ")
+                        + LogText.escapeWhole(problem)));
     }
 
     private static void row(PrintStream out, ClusterReport.Concern concern, ClusterReport.Place place) {

@@ -117,12 +117,13 @@ class ClusterReportTest {
         // Broker 4 runs a release that reports no defaults.
         Map<Integer, Map<String, Long>> counters = Map.of(1, usual, 2, brief, 3, usual, 4, Map.of());
 
-        assertEquals(
-                List.of("the brokers' defaults of retention.ms differ, so some keep fewer records: -1 on brokers 1, 3;"
-                        + " 1000 on brokers 2; give all brokers the same value"),
-                ClusterHealth.of(report(), counters, List.of()).problems().stream()
-                        .filter(problem -> problem.contains("defaults"))
-                        .toList());
+        String line = "the brokers' defaults of retention.ms differ, so some keep fewer records: -1 on brokers 1, 3;"
+                + " 1000 on brokers 2; give all brokers the same value";
+        ClusterHealth health = ClusterHealth.of(ClusterReport.of(CLUSTER, List.of()), counters, List.of());
+
+        assertEquals(List.of(line), health.problems());
+        assertTrue(health.isHealthy());
+        assertTrue(printed(out -> ClusterPrinter.problems(out, health)).contains("warning: " + line));
     }
 
     @Test

@@ -15,10 +15,11 @@ import java.util.stream.Collectors;
  *
  * @param coordination {@code available} if every broker that reports it has a connected session, {@code unavailable} if
  *     none has, {@code degraded} if some have, or {@code unknown} if none reports it
- * @param problems empty if the cluster is healthy
+ * @param problems only {@linkplain #isWarning warnings} if the cluster is healthy
  */
 public record ClusterHealth(String coordination, List<String> problems, List<EnsembleMember> ensemble) {
     private static final int NAMES_MAX = 10;
+    private static final String DEFAULTS_DIFFER = "the brokers' defaults of ";
 
     /** {@code counters} has an entry for each broker that replied. */
     public static ClusterHealth of(
@@ -99,7 +100,7 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
             }
         });
         if (brokers.size() > 1) {
-            problems.add("the brokers' defaults of " + key + " differ, so some keep fewer records: "
+            problems.add(DEFAULTS_DIFFER + key + " differ, so some keep fewer records: "
                     + brokers.entrySet().stream()
                             .map(same -> same.getKey() + " on brokers " + firstOf(same.getValue()))
                             .collect(Collectors.joining("; "))
@@ -108,7 +109,12 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
     }
 
     public boolean isHealthy() {
-        return problems.isEmpty();
+        return problems.stream().allMatch(ClusterHealth::isWarning);
+    }
+
+    /** Defaults differ while they change in a rolling restart, which waits for a healthy cluster after each broker. */
+    public static boolean isWarning(String problem) {
+        return problem.startsWith(DEFAULTS_DIFFER);
     }
 
     /** Returns one line for each reason why some of the partitions are offline. */
