@@ -17,6 +17,8 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.PartitionState;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -121,6 +123,28 @@ class UnequalLimitsTest {
                     () -> Cluster.await(
                             "a record",
                             () -> !consumer.poll(Duration.ofMillis(100)).isEmpty()));
+        }
+    }
+
+    @Test
+    void shouldKeepAMembersLogUnderALeaderThatKnowsNoEvictedEpoch() throws IOException {
+        cluster.startAll(2);
+        try (Client client = Client.connect(cluster.addresses());
+                Consumer consumer = client.consumer()) {
+            createTopic(client);
+            write(client, 5);
+            cluster.close(1);
+            cluster.start(1, config -> config.retentionAge(Duration.ZERO));
+            Path log = cluster.directory(1).resolve("events-0");
+            Cluster.await("the eviction", () -> !Files.exists(log.resolve("00000000000000000000.log")));
+            cluster.close(1);
+            Files.writeString(log.resolve("tidemark.evicted"), "corrupt");
+            cluster.start(1);
+            cluster.awaitSettled("events");
+
+            client.admin().electPreferred(List.of("events"));
+            Cluster.await("the handover", () -> state().yieldedBy().broker() == 1);
+            assertEquals(0, consumer.beginningOffsets(List.of(EVENTS)).get(EVENTS));
         }
     }
 

@@ -115,7 +115,7 @@ public final class LogEviction {
      *
      * @param sharedStart the offset below which every replica deletes
      * @param isForSizeLimit whether the log's own retention would keep some of these records
-     * @return false if the disk is full; the caller must then leave the checkpoint as it is
+     * @return false if the eviction is not stored; the caller must then leave the checkpoint as it is
      */
     public boolean evict(long sharedStart, LogStartChange change, boolean isForSizeLimit) throws IOException {
         synchronized (status.flushLock()) {
@@ -177,7 +177,7 @@ public final class LogEviction {
             if (status.isUsable()) {
                 store(Objects.requireNonNull(known));
             }
-            return true;
+            return storeAtMs == Long.MAX_VALUE;
         } catch (final NoSpaceException e) {
             return false;
         }
