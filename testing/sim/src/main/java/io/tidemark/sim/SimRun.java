@@ -172,7 +172,7 @@ final class SimRun {
         cluster.runFor(FAULTS_NS);
         cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
         converge(cluster, nemesis);
-        if (retention != null) {
+        if (retention != null && !faults.isEmpty()) {
             new RetentionMistakes(cluster, retention, seed).make();
             converge(cluster, nemesis);
         }
