@@ -53,7 +53,10 @@ class OverloadsTest {
 
     private static final String AMBIGUOUS = "ambiguous";
     private static final Set<String> NUMBERS = Set.of("byte", "short", "char", "int", "long", "float", "double");
-    private static final Pattern MEMBER = Pattern.compile(" {2}(\\w+)\\(([^)]+)\\)(.*)");
+
+    /** The line with a record's components is no method. */
+    private static final Pattern MEMBER = Pattern.compile(" {2}(?!components\\()(\\w+)\\(([^)]+)\\)(.*)");
+
     private static final Pattern TYPE_ARGUMENTS = Pattern.compile("<[^<>]*>");
 
     @TempDir
