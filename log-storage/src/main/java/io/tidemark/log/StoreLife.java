@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.checkpoint.DeletedTopicsFile;
 import io.tidemark.log.checkpoint.RetentionFile;
 import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.io.FileSystem;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 
 /**
  * The broker's persisted identity, latest incarnation, and oldest incarnation since which no data can have been lost.
@@ -243,6 +245,25 @@ public final class StoreLife {
      */
     public synchronized void recordRetentionAge(Duration age) {
         write("retention age cannot be recorded", () -> RetentionFile.write(fileSystem, directory, age));
+    }
+
+    /**
+     * {@return the last recorded ids of deleted topics, or none if the record is corrupt}
+     *
+     * @throws StorageException if they cannot be read
+     */
+    public synchronized List<UUID> deletedTopics() {
+        return call("deleted topics cannot be read", () -> DeletedTopicsFile.read(fileSystem, directory));
+    }
+
+    /**
+     * Records durably which topics a repair of the metadata must not bring back.
+     *
+     * @param topicIds their ids, which replace the recorded ones
+     * @throws StorageException if they may not be durable
+     */
+    public synchronized void recordDeletedTopics(List<UUID> topicIds) {
+        write("deleted topics cannot be recorded", () -> DeletedTopicsFile.write(fileSystem, directory, topicIds));
     }
 
     /** {@return the last saved checkpoint, or {@link MetadataCheckpoint#NONE}} */

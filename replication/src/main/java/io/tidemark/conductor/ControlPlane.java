@@ -159,6 +159,7 @@ final class ControlPlane
                 roles,
                 new StrayLogReconciler(brokerId, coordination, calls, disk, roles, log),
                 new MovedReplicas(brokerId, coordination, calls, roles, log),
+                disk,
                 log);
     }
 

@@ -9,6 +9,7 @@ import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.rebuild.LogScan;
 import java.util.ArrayList;
@@ -17,12 +18,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a running broker adds to the inventory of its data directory. Its partition states are more recent than the
- * saved ones, and it knows of brokers and deletions that no disk records. Immutable.
+ * saved ones, and it knows of brokers that no disk records. Immutable.
  *
  * @param counted the broker's incarnation in the store
  * @param replicas the metadata of the partitions that are assigned to the broker
@@ -32,25 +35,30 @@ record LiveInventory(
         int brokerId,
         long counted,
         Map<PartitionId, ReplicaMetadata> replicas,
-        List<Replica> brokers,
-        List<UUID> deletedTopics) {
-    static LiveInventory of(ClusterView view, String clusterId, int brokerId, long counted) {
-        Map<PartitionId, ReplicaMetadata> replicas = new LinkedHashMap<>();
+        List<Replica> brokers) {
+    /** Returns what the broker remembers of some partitions. */
+    static Map<PartitionId, ReplicaMetadata> metadata(ClusterView view, Predicate<PartitionState> isWanted) {
+        Map<PartitionId, ReplicaMetadata> found = new LinkedHashMap<>();
         for (StoredPartition known : view.states()) {
-            if (known.state().isReplica(brokerId)) {
+            if (isWanted.test(known.state())) {
                 TopicState topic =
                         Objects.requireNonNullElse(view.topic(known.id().topicId()), known.topic());
-                replicas.put(known.id(), new ReplicaMetadata(topic, known.state()));
+                found.put(known.id(), new ReplicaMetadata(topic, known.state()));
             }
         }
+        return found;
+    }
+
+    static LiveInventory of(ClusterView view, String clusterId, int brokerId, long counted) {
+        Map<PartitionId, ReplicaMetadata> replicas = metadata(view, state -> state.isReplica(brokerId));
         List<Replica> brokers = view.latestRegistrations().stream()
                 .map(seen -> new Replica(seen.broker(), seen.incarnation()))
                 .toList();
-        return new LiveInventory(clusterId, brokerId, counted, replicas, brokers, List.copyOf(view.deleted()));
+        return new LiveInventory(clusterId, brokerId, counted, replicas, brokers);
     }
 
     /** Also begins an incarnation, so that any later loss invalidates the new ISR entries. */
-    Inventory complete(StoreLife life, LogScan scan) {
+    Inventory complete(StoreLife life, LogScan scan, Set<UUID> deletedTopics) {
         Map<PartitionId, LogSummary> logs = new LinkedHashMap<>();
         scan.logs().forEach(log -> logs.put(log.id(), log));
         replicas.forEach((id, seen) -> logs.put(id, merge(id, logs.get(id), seen)));
@@ -59,7 +67,7 @@ record LiveInventory(
         List<Replica> known = new ArrayList<>(brokers);
         life.checkpointBrokers().forEach(id -> known.add(new Replica(id, 0)));
         Inventory.Memory memory = new Inventory.Memory(
-                known, deletedTopics, life.intactSince(), Math.max(life.storedSince(), life.copiedAt()), isNew);
+                known, life.intactSince(), Math.max(life.storedSince(), life.copiedAt()), isNew, true);
         return new Inventory(
                 clusterId,
                 brokerId,
@@ -69,6 +77,7 @@ record LiveInventory(
                 List.copyOf(logs.values()),
                 scan.unidentified(),
                 List.of(),
+                List.copyOf(deletedTopics),
                 Optional.of(memory));
     }
 

@@ -106,7 +106,9 @@ final class LogFaults implements MaintenanceAgent.FaultReporter {
          */
         private boolean isAffected(StoredPartition partition, Fault fault) {
             long entry = partition.state().entryOf(brokerId);
-            return entry > Replica.LOST && entry < nextIncarnation && mustMark(fault, partition, Map.of());
+            boolean isReliedOn =
+                    entry > Replica.LOST || partition.state().repair().isHeld();
+            return isReliedOn && entry < nextIncarnation && mustMark(fault, partition, Map.of());
         }
 
         private void mark(TopicPartition log, Fault fault, StoredPartition partition) {

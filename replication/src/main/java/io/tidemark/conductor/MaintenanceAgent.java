@@ -1,6 +1,7 @@
 package io.tidemark.conductor;
 
 import io.tidemark.conductor.session.BrokerDirectory;
+import io.tidemark.controller.DeletedTopics;
 import io.tidemark.group.GroupLog;
 import io.tidemark.group.internal.transaction.TransactionCoordinator;
 import io.tidemark.image.BrokerRegistration;
@@ -82,6 +83,9 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     /** Every broker that this process has seen, with the defaults of its last registration. */
     private final Map<Integer, RetentionRules> seenDefaults = new ConcurrentSkipListMap<>();
 
+    /** Only this agent's thread. */
+    private final DeletedTopics deletedTopics = new DeletedTopics();
+
     private final AtomicLong corruptOpens = new AtomicLong();
 
     private volatile FaultReporter faultReporter = (faults, next) -> CompletableFuture.completedStage(List.of());
@@ -89,11 +93,14 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     private LongConsumer eachCycle = nowNs -> {};
     private long nextCheckpointNs;
     private boolean isCheckpointFailing;
+    private boolean areDeletionsUnsaved;
     private volatile boolean isReplaying;
     private volatile @Nullable String writeProblem;
 
     private volatile Optional<String> clusterId;
+    /** Written by the conductor. */
     private volatile long controllerEpoch;
+
     private volatile long incarnation;
     private volatile MetadataCheckpoint metadataCheckpoint;
     private volatile List<Integer> checkpointBrokers;
@@ -130,6 +137,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         this.incarnation = store.life().previousIncarnation();
         this.metadataCheckpoint = store.life().metadataCheckpoint();
         this.checkpointBrokers = store.life().checkpointBrokers();
+        store.life().deletedTopics().forEach(deletedTopics::add);
     }
 
     public void wakeUp(Runnable task) {
@@ -220,7 +228,26 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             if (handles.values().stream().anyMatch(handle -> handle.gauge().highWatermark() >= 0)) {
                 store.checkpointHighWatermarks(this::highWatermarks);
             }
+            saveDeletions();
         });
+    }
+
+    /** Saves the deletions before any log that is deleted later. A topic exists again if a repair missed its deletion. */
+    void topicsSeen(List<UUID> deleted, List<TopicState> existing) {
+        commands.execute(() -> {
+            deleted.forEach(id -> areDeletionsUnsaved |= deletedTopics.add(id));
+            existing.forEach(topic -> areDeletionsUnsaved |= deletedTopics.remove(topic.topicId()));
+            if (areDeletionsUnsaved) {
+                tryCheckpoint(this::saveDeletions);
+            }
+        });
+    }
+
+    private void saveDeletions() {
+        if (areDeletionsUnsaved) {
+            store.life().recordDeletedTopics(List.copyOf(deletedTopics.all()));
+            areDeletionsUnsaved = false;
+        }
     }
 
     /** Runs a checkpoint write, and logs only the first of consecutive failures. */
@@ -399,8 +426,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
                 // Its latest leader epoch is unknown.
                 return false;
             }
-            // Half the margin, because this log may have later epochs than any that the rebuild saw.
-            boolean wasRebuilt = (long) leaderEpoch - log.latestEpoch() >= StoreRollback.REBUILD_EPOCH_MARGIN / 2;
+            boolean wasRebuilt = StoreRollback.isRebuiltBetween(log.latestEpoch(), leaderEpoch);
             if (log.latestEpoch() >= leaderEpoch || wasRebuilt) {
                 log.close();
                 return false;
@@ -441,7 +467,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
                     handle.log().flush();
                 }
             });
-            Inventory found = known.complete(store.life(), LogScan.of(store, logConfig, open));
+            Inventory found = known.complete(store.life(), LogScan.of(store, logConfig, open), deletedTopics.all());
             incarnation = found.incarnation();
             return found;
         });
@@ -529,12 +555,10 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     @Override
     public void controllerEpochSeen(long epoch) {
-        commands.execute(() -> {
-            if (epoch > controllerEpoch) {
-                controllerEpoch = epoch;
-                tryCheckpoint(() -> store.life().recordControllerEpoch(epoch));
-            }
-        });
+        if (epoch > controllerEpoch) {
+            controllerEpoch = epoch;
+            commands.execute(() -> tryCheckpoint(() -> store.life().recordControllerEpoch(epoch)));
+        }
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.image.TopicState;
 import io.tidemark.partition.InvariantException;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.StoreRollback;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -27,6 +28,7 @@ final class MetadataApplier {
     private final RoleDriver roles;
     private final StrayLogReconciler strays;
     private final MovedReplicas moved;
+    private final MaintenanceAgent disk;
     private final ConductorEventLogger log;
     private long lastUpdateNs;
     /** The topics received from the current controller. */
@@ -40,12 +42,14 @@ final class MetadataApplier {
             RoleDriver roles,
             StrayLogReconciler strays,
             MovedReplicas moved,
+            MaintenanceAgent disk,
             ConductorEventLogger log) {
         this.view = view;
         this.reader = reader;
         this.roles = roles;
         this.strays = strays;
         this.moved = moved;
+        this.disk = disk;
         this.log = log;
     }
 
@@ -77,12 +81,21 @@ final class MetadataApplier {
 
     /** Applies a partition state unless a newer one is known. */
     void partitionSeen(StoredPartition partition) {
+        if (followsMissedRepair(partition)) {
+            return;
+        }
         StoredPartition before = view.partition(partition.id());
         if (view.apply(partition)) {
             log.changes().stateChanged(before, partition);
             apply(partition);
         }
         configured(partition.topic());
+    }
+
+    /** Such a state could truncate or delete a log before the broker has compared it (R41). */
+    private boolean followsMissedRepair(StoredPartition partition) {
+        return StoreRollback.isRebuiltBetween(
+                disk.controllerEpoch(), partition.state().controllerEpoch());
     }
 
     private void apply(StoredPartition partition) {
@@ -101,10 +114,10 @@ final class MetadataApplier {
     }
 
     void deleted(Collection<UUID> topicIds) {
-        for (UUID topicId : topicIds) {
-            if (view.delete(topicId)) {
-                roles.deleted(topicId);
-            }
+        List<UUID> news = topicIds.stream().filter(view::delete).toList();
+        if (!news.isEmpty()) {
+            disk.topicsSeen(news, List.of());
+            news.forEach(roles::deleted);
         }
     }
 
@@ -122,6 +135,9 @@ final class MetadataApplier {
             return;
         }
         reader.read((states, deleted) -> {
+            if (states.stream().anyMatch(this::followsMissedRepair)) {
+                return;
+            }
             view.markTopicsKnown();
             deleted(deleted);
             for (StoredPartition partition : states) {
@@ -135,6 +151,7 @@ final class MetadataApplier {
                     configured(partition.topic());
                 }
             }
+            disk.topicsSeen(List.of(), view.topics());
             strays.compare(Set.copyOf(deleted));
         });
     }

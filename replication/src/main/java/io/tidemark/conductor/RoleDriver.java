@@ -139,7 +139,7 @@ final class RoleDriver {
         onNameTaken = action;
     }
 
-    /** Sets what runs when the state or the topic of one of this broker's replicas changes. */
+    /** Sets what runs when the state or the topic of one of this broker's replicas changes, or any topic is deleted. */
     void onChange(Runnable action) {
         onChange = action;
     }
@@ -265,6 +265,7 @@ final class RoleDriver {
 
     /** Removes a deleted topic's replicas from the lanes and deletes their logs. */
     void deleted(UUID topicId) {
+        onChange.run();
         topics.remove(topicId);
         List<Slot> gone = slots.values().stream()
                 .filter(slot -> slot.partition.id().topicId().equals(topicId))

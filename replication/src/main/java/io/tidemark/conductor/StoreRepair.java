@@ -8,7 +8,9 @@ import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.spi.LocalUri;
+import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.metadata.InventoryJson;
+import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
@@ -20,20 +22,20 @@ import io.tidemark.rebuild.RepairSteps;
 import io.tidemark.text.LogText;
 import java.nio.file.Path;
 import java.util.Collections;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * A broker's part in the repair of a store that has gone back in time (R38). It polls the store, takes one step at a
- * time, and ends when the marker is gone. The broker does not try to register meanwhile. Owned by the conductor.
+ * time, and ends when the marker is gone. A broker that has missed the repair amends it instead (R41). The broker does
+ * not try to register meanwhile. Owned by the conductor.
  */
 final class StoreRepair {
     private static final Logger LOG = LoggerFactory.getLogger(StoreRepair.class);
@@ -41,8 +43,8 @@ final class StoreRepair {
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long START_WAIT_NS = TimeUnit.SECONDS.toNanos(3);
 
-    /** In an ordinary repair, the last broker reports within this time. The log must not advise to give it up. */
-    private static final long QUIET_NS = TimeUnit.SECONDS.toNanos(8);
+    /** In an ordinary repair, the last broker reports within this time. A later one is absent. */
+    private static final long REPORT_WAIT_NS = TimeUnit.SECONDS.toNanos(8);
 
     private static final int RISKS_SHOWN_MAX = 3;
 
@@ -72,7 +74,6 @@ final class StoreRepair {
             run = new Run(clusterId, evidence);
             report(evidence.orElse(StoreRollback.message("another broker has found that"))
                     + "; the brokers are repairing the metadata");
-            log();
         }
     }
 
@@ -90,7 +91,7 @@ final class StoreRepair {
         if (run != null && !run.isInFlight && run.dueNs - now <= 0) {
             run.step();
         }
-        if (run == null || now - run.sinceNs >= QUIET_NS) {
+        if (run == null || now - run.sinceNs >= REPORT_WAIT_NS) {
             log();
         }
     }
@@ -146,6 +147,13 @@ final class StoreRepair {
         /** The reports of this round that need no further planning. */
         private Set<Integer> planned = Set.of();
 
+        /** The marker that was last read, and since when. Each new round and each writer changes it. */
+        private Optional<Entry> seen = Optional.empty();
+
+        private long seenNs;
+        private @Nullable Plan plan;
+        private boolean mayAmend = true;
+
         private boolean isInFlight;
         private long dueNs = nowNs;
 
@@ -173,6 +181,8 @@ final class StoreRepair {
             // Anything else is a conflict with another broker's step.
             if (!(cause instanceof MoveFailure)) {
                 hasOwnRound &= !(cause instanceof CoordinationException);
+                // A new repair replaces a corrupt inventory.
+                mayAmend &= !(cause instanceof MetadataFormatException);
                 dueNs = nowNs + RETRY_NS;
                 waitFor("a step that has failed and is retried: " + cause.getMessage());
             }
@@ -180,23 +190,69 @@ final class StoreRepair {
 
         private CompletableFuture<?> next(Optional<Entry> id) {
             Optional<StoreMarker> marker = StoreMarker.of(id);
-            boolean isNeeded = marker.map(StoreMarker::isRepair).orElse(evidence.isPresent());
-            if (!isNeeded || !id.map(StoreMarker::clusterIdOf).equals(Optional.of(clusterId))) {
+            if (!marker.map(StoreMarker::isRepair).orElse(true)
+                    || !id.map(StoreMarker::clusterIdOf).equals(Optional.of(clusterId))) {
                 return end();
             }
-            if (!hasOwnRound) {
-                return RepairSteps.begin(
-                                store,
-                                id,
-                                StoreMarker.ofRepair(clusterId, context.random().nextLong()))
-                        .thenRun(this::fenced);
-            }
-            byte[] own = inventory;
-            if (own == null) {
-                return roles.isChangingLogs() ? completedFuture(false) : takeInventory();
-            }
             RepairSteps round = new RepairSteps(store, id.orElseThrow());
-            return round.reports().thenCompose(reports -> advance(round, reports, own));
+            if (marker.isEmpty()) {
+                return store.get(MetadataKeys.brokerCheckpoint(brokerId))
+                        .thenCompose(checkpoint -> canAmend().thenCompose(can -> onOpenStore(round, checkpoint, can)));
+            }
+            if (!hasOwnRound) {
+                return beginRound(id);
+            }
+            if (!id.equals(seen)) {
+                seen = id;
+                seenNs = nowNs;
+                planned = Set.of();
+            }
+            return withInventory(own -> round.reports().thenCompose(reports -> advance(round, reports, own)));
+        }
+
+        /** Yields whether the store has the inventories of a repair since which this broker has not registered. */
+        private CompletableFuture<Boolean> canAmend() {
+            long known = context.maintenance().controllerEpoch();
+            return store.get(MetadataKeys.CONTROLLER_EPOCH)
+                    .thenApply(epoch -> epoch.filter(found -> !StoreMarker.isFenced(found)))
+                    .thenCombine(
+                            store.list(MetadataKeys.REPORTS),
+                            (epoch, reports) -> mayAmend
+                                    && !reports.isEmpty()
+                                    && StoreRollback.isRebuiltBetween(known, MetadataJson.numberOf(epoch)));
+        }
+
+        private CompletableFuture<?> onOpenStore(RepairSteps open, Optional<Entry> checkpoint, boolean canAmend) {
+            boolean wasAbsent = MetadataJson.isAbsenceMark(checkpoint);
+            boolean wasUnknown = checkpoint.isEmpty() && evidence.isPresent();
+            if (canAmend && (wasAbsent || wasUnknown)) {
+                report("the metadata was repaired without this broker, which is comparing its logs");
+                return withInventory(own -> open.publish(brokerId, own)
+                        .thenCompose(done ->
+                                open.admit(brokerId, context.epochClock().time()))
+                        .thenAccept(this::logWritten)
+                        .thenCompose(done -> end()));
+            }
+            if (wasAbsent && context.maintenance().metadataCheckpoint().equals(MetadataCheckpoint.NONE)) {
+                return open.unmark(checkpoint.orElseThrow()).thenCompose(done -> end());
+            }
+            return evidence.isPresent() ? beginRound(Optional.of(open.marker())) : end();
+        }
+
+        private CompletableFuture<?> beginRound(Optional<Entry> id) {
+            log();
+            return RepairSteps.begin(
+                            store,
+                            id,
+                            StoreMarker.ofRepair(clusterId, context.random().nextLong()))
+                    .thenRun(this::fenced);
+        }
+
+        private CompletableFuture<?> withInventory(Function<byte[], CompletableFuture<?>> step) {
+            if (inventory != null) {
+                return step.apply(inventory);
+            }
+            return roles.isChangingLogs() ? completedFuture(false) : takeInventory();
         }
 
         private CompletableFuture<?> end() {
@@ -226,45 +282,65 @@ final class StoreRepair {
                     .thenAcceptAsync(found -> inventory = InventoryJson.compress(found), state.queue());
         }
 
-        private CompletableFuture<?> advance(RepairSteps round, Map<Integer, Integer> reports, byte[] own) {
-            if (!reports.containsKey(brokerId)) {
-                planned = Set.of();
+        private CompletableFuture<?> advance(RepairSteps round, Set<Integer> reports, byte[] own) {
+            if (!reports.contains(brokerId)) {
                 return round.publish(brokerId, own);
             }
-            if (reports.keySet().equals(planned)) {
-                return completedFuture(false);
+            if (plan != null && reports.equals(planned)) {
+                return decide(round, plan);
             }
-            return round.plan(reports, Set.of(), Set.of(), context.epochClock().time())
-                    .thenCompose(plan -> decide(round, plan, Collections.min(reports.keySet())))
-                    .thenRun(() -> planned = reports.keySet());
+            var remembered = LiveInventory.metadata(
+                    state.view(), known -> reports.stream().noneMatch(known::isReplica));
+            return round.plan(remembered, context.epochClock().time()).thenCompose(result -> {
+                plan = result;
+                planned = reports;
+                return decide(round, result);
+            });
         }
 
         /** Every broker plans, so that each can say what the repair waits for. Only one writes. */
-        private CompletableFuture<?> decide(RepairSteps round, Plan plan, int writer) {
-            if (!plan.missing().isEmpty()) {
-                String ids = plan.missing().stream().map(String::valueOf).collect(Collectors.joining(","));
-                waitFor("brokers " + plan.missing() + "; start them with this release, or read their logs;"
-                        + " if they are gone, " + advice("--lost-broker " + ids + " --accept-data-loss"));
-            } else if (!plan.conflicts().isEmpty()) {
-                waitFor("a decision: " + plan.conflicts().get(0) + "; "
-                        + advice("--deleted-topic ID --accept-data-loss"));
-            } else if (!plan.risks().isEmpty()) {
-                waitFor("consent, because acknowledged records may be lost: risks="
-                        + plan.risks().size() + " "
-                        + plan.risks().stream().limit(RISKS_SHOWN_MAX).toList() + "; start any stopped broker, or else "
-                        + advice("--accept-data-loss") + ", first with --dry-run");
+        private CompletableFuture<?> decide(RepairSteps round, Plan result) {
+            int writer = Collections.min(planned);
+            if (result.awaits() == Plan.Wait.INDEFINITELY) {
+                waitFor(obstacle(result));
+            } else if (result.awaits() == Plan.Wait.BRIEFLY && nowNs - seenNs < REPORT_WAIT_NS) {
+                waitFor((result.missing().isEmpty() ? "brokers without replicas" : "brokers " + result.missing())
+                        + ", and continues without them in a few seconds");
             } else if (writer != brokerId) {
-                waitFor("broker " + writer + " to write the result; restart that broker if it has stopped");
+                waitFor("broker " + writer + " to write the result");
+                // If that broker has stopped, it is absent from the next round.
+                hasOwnRound = nowNs - seenNs < 2 * REPORT_WAIT_NS;
             } else {
-                return round.commit(plan, progress -> {}).thenRun(() -> {
-                    plan.warnings().forEach(text -> LOG.warn("Repair of the metadata: {}", LogText.escape(text)));
-                    LOG.warn(
-                            "Broker {} has repaired the metadata: partitions={}",
-                            brokerId,
-                            plan.partitions().size());
-                });
+                return round.commit(result, progress -> {}).thenRun(() -> logWritten(result));
             }
             return completedFuture(false);
+        }
+
+        private String obstacle(Plan result) {
+            String flags = Plan.consentFlags(result.missing());
+            if (!result.conflicts().isEmpty()) {
+                return "a decision: " + result.conflicts().get(0) + "; " + advice("--deleted-topic ID " + flags);
+            }
+            if (!result.missing().isEmpty()) {
+                return "brokers " + result.missing()
+                        + "; start them with this release, or read their logs; if they are gone, " + advice(flags);
+            }
+            return "consent, because acknowledged records may be lost: risks="
+                    + result.risks().size() + " "
+                    + result.risks().stream().limit(RISKS_SHOWN_MAX).toList() + "; " + advice(flags)
+                    + ", first with --dry-run";
+        }
+
+        private void logWritten(Plan result) {
+            result.warnings().forEach(text -> LOG.warn("Repair of the metadata: {}", LogText.escape(text)));
+            LOG.warn(
+                    "Broker {} has repaired the metadata: partitions={}, offline={}, absentBrokers={}",
+                    brokerId,
+                    result.partitions().size(),
+                    result.partitions().stream()
+                            .filter(each -> each.state().repair().isHeld())
+                            .count(),
+                    result.missing());
         }
 
         private void waitFor(String what) {

@@ -22,6 +22,11 @@ public final class DeletedTopics {
         return isNew;
     }
 
+    /** Returns false if the topic was not known as deleted. */
+    public boolean remove(UUID topicId) {
+        return ids.remove(topicId);
+    }
+
     public boolean contains(UUID topicId) {
         return ids.contains(topicId);
     }

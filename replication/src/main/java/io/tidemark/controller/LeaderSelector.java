@@ -140,6 +140,10 @@ public final class LeaderSelector {
             return PartitionDecision.noChange("the partition has a leader: partition=" + name + ", leader="
                     + state.leader() + "; nothing was changed");
         }
+        if (state.repair().isSplit()) {
+            return PartitionDecision.rejected("the replicas have diverged: partition=" + name + "; "
+                    + state.repair().reason());
+        }
         if (elect(state, usable) != null) {
             return PartitionDecision.rejected("a clean election is possible: partition=" + name + ", isr=" + state.isr()
                     + ", elr=" + state.elr() + "; wait for it to complete");
@@ -156,6 +160,9 @@ public final class LeaderSelector {
      */
     static Optional<PartitionState> unclean(
             PartitionState state, Map<Integer, BrokerRegistration> liveBrokers, Map<Replica, LogEnd> ends) {
+        if (state.repair().isSplit()) {
+            return Optional.empty();
+        }
         Replica behind = electMember(state, withoutCorrupt(liveBrokers, ends));
         if (behind != null) {
             // It has every committed record, so no loss is declared.

@@ -58,6 +58,9 @@ public final class OfflineReason {
     }
 
     String text() {
+        if (state.repair().isHeld()) {
+            return state.repair().reason() + (state.repair().isSplit() ? "" : advice("start any stopped broker"));
+        }
         if (LeaderSelector.electMember(state, brokers) != null) {
             return waitingFor(LeaderSelector.awaited(state, brokers))
                     + ", because the running replicas may lack records that were sent with acks LEADER or NONE"

@@ -3,6 +3,8 @@ package io.tidemark.metadata;
 import io.tidemark.image.LogEnd;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -18,6 +20,7 @@ import java.util.UUID;
  * @param logs its logs
  * @param unidentified names of log directories without a readable topic id
  * @param strays names of log directories that the broker set aside
+ * @param deletedTopics the topics whose deletion the broker has seen
  * @param memory present if the broker is running
  */
 public record Inventory(
@@ -29,6 +32,7 @@ public record Inventory(
         List<LogSummary> logs,
         List<String> unidentified,
         List<String> strays,
+        List<UUID> deletedTopics,
         Optional<Memory> memory) {
     /**
      * What only a running broker reports.
@@ -37,9 +41,9 @@ public record Inventory(
      * @param intactSince the oldest incarnation since which it has lost no write
      * @param storedSince the same for fsynced writes
      * @param isNew whether it has begun its incarnation only for this inventory
+     * @param knowsHolds false for release 0.6, which cannot hold a partition (R40)
      */
-    public record Memory(
-            List<Replica> brokers, List<UUID> deletedTopics, long intactSince, long storedSince, boolean isNew) {
+    public record Memory(List<Replica> brokers, long intactSince, long storedSince, boolean isNew, boolean knowsHolds) {
         public Condition since(long incarnation) {
             if (storedSince > incarnation) {
                 return Condition.FLUSHED_LOST;
@@ -88,9 +92,9 @@ public record Inventory(
 
         /** Returns the epoch of a retained offset. */
         public EpochStart epochAt(long offset) {
-            return epochs.stream()
-                    .reduce((earlier, later) -> later.offset() <= offset ? later : earlier)
-                    .orElseThrow();
+            int index = Collections.binarySearch(
+                    epochs, new EpochStart(0, offset), Comparator.comparingLong(EpochStart::offset));
+            return epochs.get(index >= 0 ? index : Math.max(0, -index - 2));
         }
 
         /** Returns the epoch of the last batch, -1 without one, and the end offset. */

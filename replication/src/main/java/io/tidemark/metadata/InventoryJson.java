@@ -83,13 +83,14 @@ public final class InventoryJson {
         json.writeNumberField("controllerEpoch", inventory.controllerEpoch());
         writeNames(json, "unidentified", inventory.unidentified());
         writeNames(json, "strays", inventory.strays());
+        writeNames(json, "deletedTopics", inventory.deletedTopics());
         if (inventory.memory().isPresent()) {
             Inventory.Memory memory = inventory.memory().get();
             json.writeNumberField("intactSince", memory.intactSince());
             json.writeNumberField("storedSince", memory.storedSince());
             json.writeBooleanField("isNew", memory.isNew());
             MetadataJson.writeReplicas(json, "brokers", memory.brokers());
-            writeNames(json, "deletedTopics", memory.deletedTopics());
+            json.writeBooleanField("knowsHolds", memory.knowsHolds());
         }
     }
 
@@ -138,6 +139,7 @@ public final class InventoryJson {
         }
         return fields.build(() -> {
             Replica owner = new Replica(fields.intField("brokerId"), fields.longField("incarnation"));
+            List<?> deleted = fields.has("deletedTopics") ? fields.list("deletedTopics") : List.of();
             return new Inventory(
                     fields.text("clusterId"),
                     owner.broker(),
@@ -147,6 +149,7 @@ public final class InventoryJson {
                     logs.apply(fields).map(InventoryJson::readLog).toList(),
                     fields.list("unidentified").stream().map(Object::toString).toList(),
                     fields.list("strays").stream().map(Object::toString).toList(),
+                    deleted.stream().map(id -> UUID.fromString(id.toString())).toList(),
                     fields.has("brokers") ? Optional.of(readMemory(fields)) : Optional.empty());
         });
     }
@@ -169,12 +172,10 @@ public final class InventoryJson {
     private static Inventory.Memory readMemory(JsonFields fields) {
         return new Inventory.Memory(
                 fields.replicas("brokers"),
-                fields.list("deletedTopics").stream()
-                        .map(id -> UUID.fromString(id.toString()))
-                        .toList(),
                 fields.longField("intactSince"),
                 fields.longField("storedSince"),
-                fields.booleanField("isNew"));
+                fields.booleanField("isNew"),
+                fields.has("knowsHolds") && fields.booleanField("knowsHolds"));
     }
 
     private static List<Inventory.Sample> readSamples(JsonFields samples) {

@@ -15,6 +15,7 @@ import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
+import io.tidemark.partition.RepairOutcome;
 import io.tidemark.partition.Replica;
 import io.tidemark.text.ConfigKeys;
 import java.io.ByteArrayOutputStream;
@@ -251,10 +252,37 @@ public final class MetadataJson {
                 json.writeNumberField("acceptedEnd", state.accepted().endOffset());
                 writeBrokers(json, "behind", state.accepted().behind());
             }
+            writeRepair(json, state.repair());
             if (!offlineReason.isEmpty()) {
                 json.writeStringField("offlineReason", offlineReason);
             }
         });
+    }
+
+    private static void writeRepair(JsonGenerator json, RepairOutcome repair) throws IOException {
+        if (repair.isHeld()) {
+            json.writeObjectFieldStart("held");
+            json.writeStringField("reason", repair.reason());
+            json.writeBooleanField("isSplit", repair.isSplit());
+            writeBrokers(json, "failed", repair.failed());
+            if (repair.before().isPresent()) {
+                json.writeFieldName("before");
+                json.writeRawValue(new String(encode(repair.before().get()), StandardCharsets.UTF_8));
+            }
+            json.writeEndObject();
+        } else if (repair.source() >= 0) {
+            json.writeNumberField("resumedFrom", repair.source());
+        }
+    }
+
+    private static RepairOutcome readRepair(JsonFields state) {
+        if (!state.has("held")) {
+            return state.has("resumedFrom") ? RepairOutcome.resumed(state.intField("resumedFrom")) : RepairOutcome.NONE;
+        }
+        JsonFields held = state.objectField("held");
+        Optional<PartitionState> before =
+                held.has("before") ? Optional.of(readPartition(held.objectField("before"))) : Optional.empty();
+        return new RepairOutcome(-1, held.text("reason"), held.booleanField("isSplit"), held.brokers("failed"), before);
     }
 
     /** Returns the reason that was encoded with a partition state, or an empty one. */
@@ -264,7 +292,10 @@ public final class MetadataJson {
     }
 
     public static PartitionState decodePartition(String key, byte[] value) {
-        JsonFields fields = JsonFields.parse(FACTORY, key, value);
+        return readPartition(JsonFields.parse(FACTORY, key, value));
+    }
+
+    private static PartitionState readPartition(JsonFields fields) {
         List<Integer> assignment = fields.brokers("assignment");
         List<Integer> adding = fields.brokers("adding");
         List<Integer> removing = fields.brokers("removing");
@@ -287,7 +318,8 @@ public final class MetadataJson {
                 fields.has("yieldedBy") ? fields.replica("yieldedBy") : Replica.NONE,
                 fields.has("acceptedEnd")
                         ? new AcceptedRecords(fields.longField("acceptedEnd"), fields.brokers("behind"))
-                        : AcceptedRecords.NONE));
+                        : AcceptedRecords.NONE,
+                readRepair(fields)));
     }
 
     public static byte[] encodeController(Replica controller) {
@@ -304,6 +336,11 @@ public final class MetadataJson {
 
     public static byte[] encodeNumber(long number) {
         return Long.toString(number).getBytes(StandardCharsets.US_ASCII);
+    }
+
+    /** Returns whether a broker's checkpoint is 0, which says that a rebuild has ended without that broker. */
+    public static boolean isAbsenceMark(Optional<Entry> checkpoint) {
+        return checkpoint.isPresent() && numberOf(checkpoint) == 0;
     }
 
     /** Decodes a counter, which is 0 while its key is absent. */

@@ -26,10 +26,10 @@ public final class MetadataKeys {
     /** Holds a counter per broker that reveals a rollback of the store. */
     public static final Key BROKER_CHECKPOINTS = Key.of("/brokers/checkpoints");
 
-    /** During a repair: says for each broker in which round it has published its inventory, and in how many parts. */
+    /** Since the last repair: says for each broker in which round it has published its inventory, and in how many parts. */
     public static final Key REPORTS = Key.of("/brokers/reports");
 
-    /** During a repair: the parts of the inventories. */
+    /** Since the last repair: the parts of the inventories. */
     public static final Key INVENTORIES = Key.of("/brokers/inventories");
 
     public static final Key TOPICS = Key.of("/brokers/topics");

@@ -12,8 +12,8 @@ import java.util.Optional;
  * store, so a store that holds older ones has been rolled back.
  *
  * @param topic the newest topic state seen; copies are ordered by its revision
- * @param state the partition state as of the last change of the assignment or the declared loss; copies are ordered by
- *     its epochs. Its leader and ISR are not kept current.
+ * @param state the partition state as of the last change of the assignment, the declared loss or a hold (R40);
+ *     copies are ordered by its epochs. Its leader and ISR are not kept current.
  */
 public record ReplicaMetadata(TopicState topic, PartitionState state) {
     private static final String VERSION = "version=1";
@@ -23,7 +23,8 @@ public record ReplicaMetadata(TopicState topic, PartitionState state) {
     public ReplicaMetadata updatedBy(ReplicaMetadata other) {
         boolean isSame = state.assignment().equals(other.state.assignment())
                 && state.target().equals(other.state.target())
-                && state.loss().equals(other.state.loss());
+                && state.loss().equals(other.state.loss())
+                && state.repair().isHeld() == other.state.repair().isHeld();
         return new ReplicaMetadata(
                 other.topic.isNewerThan(topic) ? other.topic : topic,
                 !isSame && other.state.isNewerThan(state) ? other.state : state);

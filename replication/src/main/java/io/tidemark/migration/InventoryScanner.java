@@ -69,6 +69,7 @@ final class InventoryScanner {
                 found.logs(),
                 found.unidentified(),
                 strays,
+                life.deletedTopics(),
                 Optional.empty());
     }
 

@@ -17,14 +17,15 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.agrona.concurrent.SystemEpochClock;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Rebuilds the metadata of a cluster from its data directories, after the coordination store was lost or restored from
- * a backup. Brokers do that by themselves for a restored store, unless one is missing or records are at risk; {@link
- * #fromRunningBrokers} then decides. Immutable.
+ * a backup. Brokers do that by themselves for a restored store, but keep a partition offline if its records are at
+ * risk; {@link #fromRunningBrokers} then decides. Immutable.
  *
  * <pre>{@code
  * List<DirectoryInventory> inventories = directories.stream().map(DirectoryInventory::scan).toList();
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>For each partition, only the replicas with the most complete log enter the ISR. Settings and assignments come from
  * the newest copy in the directories or the store. Directories of release 0.1 have no such copy: their topics get
  * unlimited retention, and without a store a broker that was left out cannot be detected. A topic that was deleted
- * while one of its brokers was down returns, unless the store has its tombstone.
+ * while one of its brokers was down returns, unless the store or another directory has recorded the deletion.
  */
 public final class MetadataRebuild {
     private static final int RISKS_SHOWN_MAX = 10;
@@ -71,7 +72,8 @@ public final class MetadataRebuild {
     }
 
     /**
-     * Prepares the decision of a repair that running brokers wait for. They continue once it is written.
+     * Prepares the decision of a repair that running brokers, or some of their partitions, wait for. It changes no
+     * partition that has resumed.
      *
      * @return a rebuild that accepts no data loss
      */
@@ -81,7 +83,7 @@ public final class MetadataRebuild {
 
     /**
      * Makes the brokers repair a store that they would not repair by themselves, such as an empty one, and returns at
-     * once. No broker serves from that store until all have reported to it.
+     * once. No broker serves from that store until the repair has ended.
      *
      * @param store empty, or holding metadata of this cluster
      * @param clusterId the cluster, as the brokers' errors and their {@code meta.properties} name it
@@ -172,27 +174,25 @@ public final class MetadataRebuild {
         } catch (MoveFailure conflict) {
             throw new MigrationException(String.valueOf(conflict.getMessage()), conflict);
         }
-        RebuildReport report = approve(clusterId, plan, options);
+        approve(plan, options);
         store.replace(found, new MetadataSnapshot(clusterId, plan.values()), "data directories", options);
-        return report;
+        return report(clusterId, plan);
     }
 
     private CompletableFuture<RebuildReport> decide(RepairSteps round, long nowMs, MigrationOptions options) {
-        return round.reports()
-                .thenCompose(reports -> round.plan(reports, lostBrokers, deletedTopics, nowMs))
-                .thenCompose(plan -> {
-                    if (!plan.missing().isEmpty()) {
-                        throw new MigrationException("brokers have not reported, so nothing was changed: brokers="
-                                + plan.missing() + "; start them, or name those that are gone with --lost-broker");
-                    }
-                    RebuildReport report = approve(round.clusterId(), plan, options);
-                    return options.dryRun()
-                            ? CompletableFuture.completedFuture(report)
-                            : round.commit(plan, options::report).thenApply(done -> report);
-                });
+        Predicate<Plan> isApproved = plan -> {
+            if (!plan.missing().isEmpty()) {
+                throw new MigrationException("brokers have not reported, so nothing was changed: brokers="
+                        + plan.missing() + "; start them, or name those that are gone with --lost-broker");
+            }
+            approve(plan, options);
+            return !options.dryRun();
+        };
+        return round.decide(lostBrokers, deletedTopics, nowMs, isApproved, options::report)
+                .thenApply(plan -> report(round.clusterId(), plan));
     }
 
-    private RebuildReport approve(String clusterId, Plan plan, MigrationOptions options) {
+    private void approve(Plan plan, MigrationOptions options) {
         if (!plan.conflicts().isEmpty()) {
             throw new MigrationException(plan.conflicts().get(0));
         }
@@ -204,11 +204,14 @@ public final class MetadataRebuild {
                             + "; supply any missing data directories, or review all risks"
                             + " with --dry-run and add --accept-data-loss");
         }
+    }
+
+    private static RebuildReport report(String clusterId, Plan plan) {
         return new RebuildReport(
                 clusterId,
                 plan.partitions().stream().map(MetadataRebuild::describe).toList(),
                 plan.warnings(),
-                risks);
+                plan.risks());
     }
 
     private static RebuildReport.Partition describe(Plan.Partition partition) {

@@ -97,7 +97,7 @@ public record StoreContents(String store, SortedMap<Key, Entry> entries) {
     }
 
     /** Adds a write that succeeds only if the key is still as it was read. */
-    Txn.Builder put(Txn.Builder txn, Key key, byte[] value) {
+    public Txn.Builder put(Txn.Builder txn, Key key, byte[] value) {
         return Store.put(txn, key, value, entries.get(key));
     }
 }

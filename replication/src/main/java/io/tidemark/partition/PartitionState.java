@@ -33,6 +33,7 @@ import java.util.function.UnaryOperator;
  * @param yieldedBy the process that has stepped down for this leader because it lacks evicted records (R36), or {@link
  *     Replica#NONE}
  * @param accepted which members lack records of acks LEADER or NONE
+ * @param repair the decision of the last repair of the metadata
  */
 public record PartitionState(
         List<Integer> assignment,
@@ -49,7 +50,8 @@ public record PartitionState(
         List<Integer> target,
         RecordLoss loss,
         Replica yieldedBy,
-        AcceptedRecords accepted) {
+        AcceptedRecords accepted,
+        RepairOutcome repair) {
     public PartitionState {
         assignment = List.copyOf(assignment);
         adding = List.copyOf(adding);
@@ -103,7 +105,8 @@ public record PartitionState(
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                RepairOutcome.NONE);
     }
 
     public int effectiveMinIsr() {
@@ -181,10 +184,21 @@ public record PartitionState(
      */
     public PartitionState withLostReplica(int broker) {
         UnaryOperator<Replica> mark = member -> member.broker() == broker ? new Replica(broker, Replica.LOST) : member;
-        return withLeader(
+        Draft next = new Draft(withLeader(
                 mark.apply(leader),
                 isr.stream().map(mark).toList(),
-                elr.stream().map(mark).toList());
+                elr.stream().map(mark).toList()));
+        next.partitionEpoch = partitionEpoch + 1;
+        next.repair = repair.withFailed(broker);
+        return next.build();
+    }
+
+    /** Declares a loss in a later leader epoch, and keeps the leader. */
+    public PartitionState withLoss(RecordLoss declared) {
+        Draft next = new Draft(this);
+        next.leaderEpoch = declared.leaderEpoch();
+        next.loss = declared;
+        return next.build();
     }
 
     /** Makes the new leader the only ISR member and declares a possible loss. */
@@ -195,6 +209,7 @@ public record PartitionState(
         next.isr = List.of(newLeader);
         next.elr = List.of();
         next.loss = new RecordLoss(next.leaderEpoch, -1);
+        next.repair = repair.isHeld() ? RepairOutcome.resumed(newLeader.broker()) : repair;
         return next.build();
     }
 
@@ -390,6 +405,7 @@ public record PartitionState(
         private RecordLoss loss;
         private Replica yieldedBy;
         private AcceptedRecords accepted;
+        private RepairOutcome repair;
 
         private Draft(PartitionState from) {
             durability = from.durability;
@@ -407,6 +423,7 @@ public record PartitionState(
             loss = from.loss;
             yieldedBy = from.yieldedBy;
             accepted = from.accepted;
+            repair = from.repair;
         }
 
         private PartitionState build() {
@@ -425,7 +442,8 @@ public record PartitionState(
                     target,
                     loss,
                     yieldedBy,
-                    accepted);
+                    accepted,
+                    repair);
         }
     }
 }

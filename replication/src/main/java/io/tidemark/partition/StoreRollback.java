@@ -10,6 +10,11 @@ public final class StoreRollback {
 
     private StoreRollback() {}
 
+    /** Returns whether a rebuild lies between two epochs. The earlier one may be above any that the rebuild saw. */
+    public static boolean isRebuiltBetween(long earlierEpoch, long laterEpoch) {
+        return laterEpoch - earlierEpoch >= REBUILD_EPOCH_MARGIN / 2;
+    }
+
     /** Returns the error message for evidence given as name=value pairs. */
     public static String message(String evidence) {
         return "the coordination service has gone back in time: " + evidence;

@@ -1,9 +1,11 @@
 package io.tidemark.rebuild;
 
+import io.tidemark.image.TopicState;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.Condition;
 import io.tidemark.move.MoveFailure;
 import io.tidemark.partition.Replica;
+import io.tidemark.partition.StoreRollback;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -11,15 +13,31 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
 
 /** Checks that inventories belong together, and determines which brokers are missing or have lost data. Pure. */
 final class BrokerSurvey {
     private final Map<Integer, Inventory> present = new TreeMap<>();
     private final Set<Integer> lost = new TreeSet<>();
-    private final Map<Integer, Long> storedIncarnations;
+    private final Map<Integer, Long> storedIncarnations = new TreeMap<>();
+    private final Set<Integer> late;
+    private final List<Integer> awaited;
 
-    BrokerSurvey(List<Inventory> inventories, StaleMetadata stale, Set<Integer> declaredLost) {
-        this.storedIncarnations = new TreeMap<>(stale.incarnations());
+    /**
+     * Surveys the brokers.
+     *
+     * @param counted the incarnations that the store had when the inventories were taken
+     * @param late the brokers that have reported after the repair, and may have seen later incarnations
+     */
+    BrokerSurvey(
+            List<Inventory> inventories,
+            StaleMetadata stale,
+            Map<Integer, Long> counted,
+            Set<Integer> declaredLost,
+            Set<Integer> late) {
+        this.late = late;
+        storedIncarnations.putAll(counted);
         for (Inventory inventory : inventories) {
             int broker = inventory.brokerId();
             if (present.put(broker, inventory) != null) {
@@ -36,14 +54,19 @@ final class BrokerSurvey {
         }
         // A directory is outdated if a broker has seen the incarnation that it takes for a new one.
         inventories.stream()
+                .filter(inventory -> !late.contains(inventory.brokerId()))
                 .flatMap(inventory -> inventory.memory().stream())
                 .flatMap(memory -> memory.brokers().stream())
                 .forEach(seen -> storedIncarnations.merge(
                         seen.broker(), seen.incarnation() + (hasNewIncarnation(seen.broker()) ? 1 : 0), Math::max));
         lost.addAll(storedIncarnations.keySet());
+        lost.addAll(stale.absent());
         lost.removeAll(present.keySet());
         lost.removeAll(stale.retired());
         lost.addAll(declaredLost);
+        awaited = lost.stream()
+                .filter(broker -> areRunning() && !declaredLost.contains(broker))
+                .toList();
     }
 
     private boolean hasNewIncarnation(int broker) {
@@ -63,6 +86,27 @@ final class BrokerSurvey {
                 .allMatch(inventory -> inventory.memory().isPresent());
     }
 
+    boolean knowHolds() {
+        return present.values().stream()
+                .allMatch(inventory ->
+                        inventory.memory().filter(Inventory.Memory::knowsHolds).isPresent());
+    }
+
+    /** Returns whether there are brokers, and all of them have reported only after the repair. */
+    boolean areLate(Set<Integer> brokers) {
+        return !brokers.isEmpty() && late.containsAll(brokers);
+    }
+
+    /** Ignores a broker that has missed an earlier repair, because that repair may have resumed the topic. */
+    Set<UUID> deletedTopics() {
+        long epoch =
+                present.values().stream().mapToLong(Inventory::controllerEpoch).reduce(0, Math::max);
+        return present.values().stream()
+                .filter(inventory -> !StoreRollback.isRebuiltBetween(inventory.controllerEpoch(), epoch))
+                .flatMap(inventory -> inventory.deletedTopics().stream())
+                .collect(Collectors.toSet());
+    }
+
     private boolean isOutdated(int broker) {
         return incarnation(broker) > inventory(broker).incarnation();
     }
@@ -74,6 +118,11 @@ final class BrokerSurvey {
     /** Returns the brokers that the store or the operator names, are not retired, and have no current directory. */
     Set<Integer> lost() {
         return lost;
+    }
+
+    /** Returns the lost brokers that may still report to a repair. */
+    List<Integer> awaited() {
+        return awaited;
     }
 
     boolean isLost(int broker) {
@@ -95,6 +144,12 @@ final class BrokerSurvey {
                         .map(memory -> memory.since(entry))
                         .filter(since -> since.compareTo(condition(broker)) > 0)
                         .orElse(condition(broker));
+    }
+
+    /** Returns whether a replica in this condition may lack records of the topic that it has acknowledged. */
+    static boolean mayLackRecords(Condition condition, TopicState topic) {
+        return condition == Condition.FLUSHED_LOST
+                || (condition == Condition.UNFLUSHED_LOST && !topic.durability().requiresFsync());
     }
 
     /** No margin is added: a broker that finds a higher number takes its directory for an old copy. */

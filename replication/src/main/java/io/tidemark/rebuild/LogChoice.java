@@ -5,11 +5,13 @@ import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.Inventory.Sample;
 import io.tidemark.partition.PartitionState;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,6 +25,8 @@ final class LogChoice {
     private final Map<Integer, LogSummary> logs = new TreeMap<>();
     private final Optional<PartitionState> known;
     private final long copiesMin;
+    private final boolean canSplit;
+    private final Map<LogSummary, Map<LogSummary, Long>> sharedEnds = new IdentityHashMap<>();
 
     /** The logs of the stored ISR and ELR, if enough other logs exist to have committed records without them. */
     private final List<LogSummary> side;
@@ -38,19 +42,26 @@ final class LogChoice {
      */
     record Tail(int broker, long from, long records, long committed, boolean mayBeAcknowledged, boolean isGivenUp) {}
 
-    /** At least {@code copiesMin} of the logs have each committed record. */
+    /**
+     * Compares the logs.
+     *
+     * @param isOnSide the brokers that may have committed records without the others
+     * @param copiesMin how many of the logs have each committed record
+     * @param canSplit false if any two sets of replicas that can commit have a replica in common
+     */
     LogChoice(
             Map<Integer, LogSummary> all,
             Optional<PartitionState> known,
-            Optional<PartitionState> stored,
-            long copiesMin) {
+            IntPredicate isOnSide,
+            long copiesMin,
+            boolean canSplit) {
         logs.putAll(all);
         logs.values().removeIf(log -> log.endOffset() < 0);
         this.known = known;
         this.copiesMin = copiesMin;
+        this.canSplit = canSplit;
         List<LogSummary> members = logs.entrySet().stream()
-                .filter(log ->
-                        stored.filter(state -> state.entryOf(log.getKey()) >= 0).isPresent())
+                .filter(log -> canSplit && isOnSide.test(log.getKey()))
                 .map(Map.Entry::getValue)
                 .toList();
         this.side = Math.min(members.size(), logs.size() - members.size()) >= copiesMin ? members : List.of();
@@ -78,25 +89,26 @@ final class LogChoice {
         return tails(chosen).filter(tail -> tail.mayBeAcknowledged() && !tail.isGivenUp());
     }
 
-    /** Returns the brokers whose tail must be kept, or would not be found by a comparison of epochs (R2). */
+    /** Returns the brokers that must quarantine their logs. */
     List<Integer> diverged() {
         return best.stream()
                 .flatMap(this::tails)
-                .filter(tail -> tail.mayBeAcknowledged() || !isTruncated(tail))
+                .filter(tail -> isDiverged(tail, best.orElseThrow()))
                 .map(Tail::broker)
                 .toList();
     }
 
-    private boolean isTruncated(Tail tail) {
+    /** Returns whether a tail must be kept, or would not be found by a comparison of epochs (R2). */
+    boolean isDiverged(Tail tail, LogSummary chosen) {
         int lastEpoch = Objects.requireNonNull(logs.get(tail.broker())).end().lastEpoch();
-        return best.orElseThrow().endOfEpoch(lastEpoch) <= tail.from();
+        return tail.mayBeAcknowledged() || chosen.endOfEpoch(lastEpoch) > tail.from();
     }
 
     private long cost(LogSummary chosen, ToLongFunction<Tail> records) {
         return losses(chosen).mapToLong(records).max().orElse(0);
     }
 
-    private Stream<Tail> tails(LogSummary chosen) {
+    Stream<Tail> tails(LogSummary chosen) {
         return logs.entrySet().stream()
                 .map(log -> tail(log.getKey(), log.getValue(), chosen))
                 .filter(tail -> tail.records() > 0);
@@ -116,15 +128,22 @@ final class LogChoice {
                 : log.end().lastEpoch();
         boolean isGivenUp = known.filter(state -> epoch < state.loss().leaderEpoch() && state.entryOf(broker) < 0)
                 .isPresent();
-        return new Tail(
-                broker, from, log.endOffset() - from, committed, committed > 0 || copies >= copiesMin, isGivenUp);
+        boolean isOverruled = !canSplit && Math.min(chosen.highWatermark(), chosen.endOffset()) > from;
+        boolean mayBeAcknowledged = committed > 0 || (copies >= copiesMin && !isOverruled);
+        return new Tail(broker, from, log.endOffset() - from, committed, mayBeAcknowledged, isGivenUp);
+    }
+
+    private long sharedEnd(LogSummary one, LogSummary other) {
+        return sharedEnds
+                .computeIfAbsent(one, first -> new IdentityHashMap<>())
+                .computeIfAbsent(other, second -> compare(one, other));
     }
 
     /**
      * Returns the offset below which two logs have the same records. If they may be from two sides of a split, an equal
      * sample must confirm the last epoch that they share, because one side may have deleted the evidence.
      */
-    private long sharedEnd(LogSummary one, LogSummary other) {
+    private long compare(LogSummary one, LogSummary other) {
         long end = firstDifference(one, other);
         if (side.contains(one) == side.contains(other)) {
             return end;

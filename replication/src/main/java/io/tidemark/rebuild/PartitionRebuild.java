@@ -8,9 +8,12 @@ import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
+import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
+import io.tidemark.partition.RepairOutcome;
 import io.tidemark.partition.Replica;
+import io.tidemark.partition.StoreRollback;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -28,7 +31,12 @@ final class PartitionRebuild {
     private final int partition;
     private final Map<Integer, LogSummary> logs;
     private final BrokerSurvey brokers;
+    private final Optional<PartitionState> latest;
+
+    /** Like {@link #latest}, but a held state stands for the one before it. */
     private final Optional<PartitionState> known;
+
+    private final List<Integer> failed;
     private final boolean isAssignmentSaved;
 
     /** Like {@link #known}, but never a state that an interrupted run of this rebuild has written. */
@@ -54,21 +62,35 @@ final class PartitionRebuild {
                 .map(ReplicaMetadata::state)
                 .toList();
         this.controllerEpoch = controllerEpoch;
-        this.known = newest(saved, stored);
-        this.used = newest(saved, stored.filter(state -> state.controllerEpoch() < controllerEpoch - EPOCH_MARGIN / 2));
-        this.isAssignmentSaved = !saved.isEmpty();
+        this.latest = newest(saved, stored);
+        this.failed = latest.map(state -> state.repair().failed()).orElse(List.of());
+        List<PartitionState> served =
+                saved.stream().flatMap(state -> beforeHold(state).stream()).toList();
+        Optional<PartitionState> restored = stored.flatMap(PartitionRebuild::beforeHold);
+        this.known = newest(served, restored);
+        this.used = newest(
+                served,
+                restored.filter(state -> StoreRollback.isRebuiltBetween(state.controllerEpoch(), controllerEpoch)));
+        this.isAssignmentSaved = !served.isEmpty();
+        List<Integer> assigned = known.map(PartitionState::assignment).orElse(List.of());
+        int copiesMin = minIsr() - damage(assigned.stream()).size();
+        boolean isCovered =
+                brokers.areRunning() && copiesMin > 0 && assigned.stream().anyMatch(brokers::isLost);
         this.choice = new LogChoice(
                 logs,
                 used,
-                stored,
-                minIsr()
-                        - damage(known.stream().flatMap(state -> state.assignment().stream()))
-                                .size());
+                broker -> restored.filter(state -> state.entryOf(broker) >= 0).isPresent(),
+                copiesMin,
+                !isCovered || assigned.size() >= 2 * minIsr());
         this.assignment = chooseAssignment();
     }
 
     private static Optional<PartitionState> newest(List<PartitionState> saved, Optional<PartitionState> stored) {
         return Stream.concat(saved.stream(), stored.stream()).reduce((a, b) -> b.isNewerThan(a) ? b : a);
+    }
+
+    private static Optional<PartitionState> beforeHold(PartitionState state) {
+        return state.repair().isHeld() ? state.repair().before() : Optional.of(state);
     }
 
     /** Returns how many replicas had each committed record. The ISR may never have met a min ISR that was raised. */
@@ -81,6 +103,9 @@ final class PartitionRebuild {
     }
 
     private List<Integer> chooseAssignment() {
+        if (known.isEmpty() && logs.isEmpty() && !brokers.awaited().isEmpty()) {
+            return brokers.awaited();
+        }
         if (known.isEmpty()) {
             List<Integer> candidates = new ArrayList<>(logs.isEmpty() ? brokers.present() : logs.keySet());
             // Spreads the preferred leaders.
@@ -116,6 +141,11 @@ final class PartitionRebuild {
                 .distinct();
     }
 
+    /** Returns the replicas that have not reported. */
+    List<Integer> absent() {
+        return replicas().filter(brokers::isLost).sorted().toList();
+    }
+
     /** Returns the reasons why the chosen log may lack committed records. */
     List<String> risks() {
         List<String> risks = new ArrayList<>();
@@ -125,8 +155,11 @@ final class PartitionRebuild {
         List<String> damage =
                 damage(Stream.concat(replicas(), isAssignmentSaved ? Stream.empty() : brokers.lost().stream()));
         // An operator who has the directories at hand decides in any case.
-        if (!brokers.areRunning() || damage.size() >= minIsr() || replicas().anyMatch(brokers::isLost)) {
+        if (!brokers.areRunning() || damage.size() >= minIsr()) {
             risks.addAll(damage);
+        } else if (!absent().isEmpty() && mayHaveLostTail()) {
+            risks.addAll(damage);
+            risks.add("other replicas may have lost power and the latest records");
         }
         choice.losses()
                 .forEach(tail -> risks.add("broker " + tail.broker() + " has " + tail.records()
@@ -144,20 +177,20 @@ final class PartitionRebuild {
     private Optional<String> damageOf(int broker) {
         LogSummary log = logs.get(broker);
         if (brokers.isLost(broker)) {
-            return Optional.of("has no current data directory");
+            return Optional.of(brokers.areRunning() ? "has not reported its log" : "has no current data directory");
         }
-        if (brokers.areRunning() && conditionOf(broker) == Condition.FLUSHED_LOST) {
+        if (failed.contains(broker) || (brokers.areRunning() && conditionOf(broker) == Condition.FLUSHED_LOST)) {
             return Optional.of("has a log that has failed, was emptied or is an older copy");
         }
         if (log == null) {
             // A running broker may not have heard of a new partition.
-            boolean isExpected =
-                    logs.values().stream().anyMatch(other -> other.endOffset() > 0 || !brokers.areRunning());
+            boolean isExpected = !brokers.areLate(logs.keySet())
+                    && logs.values().stream().anyMatch(other -> other.endOffset() > 0 || !brokers.areRunning());
+            String remedy = brokers.knowHolds() ? "delete it again" : "add --deleted-topic " + topic.topicId();
             return isExpected
                             && known.filter(state -> state.adding().contains(broker))
                                     .isEmpty()
-                    ? Optional.of("is assigned but has no log (if the topic was deleted, add --deleted-topic "
-                            + topic.topicId() + ")")
+                    ? Optional.of("is assigned but has no log (if the topic was deleted, " + remedy + ")")
                     : Optional.empty();
         }
         return log.problem().isEmpty() ? Optional.empty() : Optional.of("has a corrupt log (" + log.problem() + ")");
@@ -172,17 +205,15 @@ final class PartitionRebuild {
         return choice.diverged();
     }
 
-    long endOffset() {
-        return choice.endOffset();
+    Plan.Partition describe(PartitionState state) {
+        return new Plan.Partition(topic.name(), new PartitionId(topic.topicId(), partition), state, choice.endOffset());
     }
 
     /** Whether enough replicas to form an ISR may have lost their last writes. */
     private boolean mayHaveLostTail() {
         long affected = replicas()
                 .map(broker -> damageOf(broker).isPresent() ? Condition.FLUSHED_LOST : conditionOf(broker))
-                .filter(condition -> condition == Condition.FLUSHED_LOST
-                        || (condition == Condition.UNFLUSHED_LOST
-                                && !topic.durability().requiresFsync()))
+                .filter(condition -> BrokerSurvey.mayLackRecords(condition, topic))
                 .count();
         return affected >= Math.min(minIsr(), assignment.size());
     }
@@ -192,33 +223,68 @@ final class PartitionRebuild {
         // Only the controller epoch on the disks shows an earlier rebuild of an idle partition.
         int ofEarlierRebuilds = Math.toIntExact((controllerEpoch / EPOCH_MARGIN - 1) * EPOCH_MARGIN);
         int highest = Math.max(used.map(epoch).orElse(0), Math.max(seen, ofEarlierRebuilds));
-        return Math.max(Math.addExact(highest, EPOCH_MARGIN), known.map(epoch).orElse(0));
+        // Running brokers may have the latest state already, and would ignore another one with its epochs.
+        int lowest = latest.map(epoch).orElse(0) + (brokers.areRunning() ? 1 : 0);
+        return Math.max(Math.addExact(highest, EPOCH_MARGIN), lowest);
     }
 
-    PartitionState state() {
+    /** Returns the state with which the partition continues. It declares a loss if there is a risk. */
+    PartitionState resumed() {
+        List<Replica> isr =
+                replicas().filter(choice::isComplete).map(brokers::isrEntry).toList();
+        int source = isr.isEmpty() || !brokers.areRunning() ? -1 : isr.get(0).broker();
+        return state(isr, RepairOutcome.resumed(source), !risks().isEmpty() || mayHaveLostTail());
+    }
+
+    /** Returns a state in which every entry is marked (R7e), so that no release can hold a clean election. */
+    PartitionState held() {
+        List<Integer> absent = absent();
+        boolean isSplit = !diverged().isEmpty();
+        String reason = "the repair of the metadata waits for " + (absent.isEmpty() ? "consent" : "brokers " + absent)
+                + ", because acknowledged records may be lost: " + String.join(", and ", risks());
+        if (isSplit) {
+            reason += "; start any stopped broker, or run `tidemark metadata rebuild --live --to URI "
+                    + Plan.consentFlags(absent) + "`";
+        }
+        // These brokers will create an empty log.
+        Stream<Integer> lacking = replicas().filter(broker -> !logs.containsKey(broker) && !absent.contains(broker));
+        List<Integer> unusable =
+                Stream.concat(failed.stream(), lacking).distinct().toList();
+        // A broker that is left out would delete its log.
+        List<Replica> isr = Stream.of(replicas(), logs.keySet().stream(), failed.stream())
+                .flatMap(ids -> ids)
+                .distinct()
+                .map(broker -> new Replica(broker, Replica.LOST))
+                .toList();
+        return state(isr, new RepairOutcome(-1, reason, isSplit, unusable, used), false);
+    }
+
+    private PartitionState state(List<Replica> isr, RepairOutcome outcome, boolean isLoss) {
         int leaderEpoch = nextEpoch(
                 PartitionState::leaderEpoch,
                 logs.values().stream().mapToInt(log -> log.end().lastEpoch()).reduce(0, Math::max));
-        long lossFrom = choice.losses().map(LogChoice.Tail::from).reduce(endOffset(), Math::min);
-        RecordLoss loss = !risks().isEmpty() || mayHaveLostTail()
+        long lossFrom = choice.losses().map(LogChoice.Tail::from).reduce(choice.endOffset(), Math::min);
+        RecordLoss loss = isLoss
                 ? new RecordLoss(leaderEpoch, lossFrom)
                 : known.map(PartitionState::loss).orElse(RecordLoss.NONE);
+        Optional<PartitionState> moving = continued().filter(state -> !outcome.isHeld());
         return new PartitionState(
-                assignment,
-                continued().map(PartitionState::adding).orElse(List.of()),
-                continued().map(PartitionState::removing).orElse(List.of()),
+                outcome.isHeld() ? isr.stream().map(Replica::broker).toList() : assignment,
+                moving.map(PartitionState::adding).orElse(List.of()),
+                moving.map(PartitionState::removing).orElse(List.of()),
                 Replica.NONE,
                 leaderEpoch,
                 nextEpoch(PartitionState::partitionEpoch, 0),
-                replicas().filter(choice::isComplete).map(brokers::isrEntry).toList(),
+                isr,
                 List.of(),
                 topic.minIsr(),
                 // The leader changes this to FSYNCED once the new ISR has fsynced the log.
                 topic.durability().requiresFsync() ? Durability.FSYNCING : topic.durability(),
                 controllerEpoch,
-                continued().map(PartitionState::target).orElse(List.of()),
+                moving.map(PartitionState::target).orElse(List.of()),
                 loss,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                outcome);
     }
 }

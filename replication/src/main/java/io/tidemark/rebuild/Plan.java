@@ -3,17 +3,19 @@ package io.tidemark.rebuild;
 import io.tidemark.coordination.Key;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
- * The result of the {@link RebuildPlanner}.
+ * The result of the {@link RebuildPlanner} or of an {@link Amendment}.
  *
- * @param values the complete new content of the store
+ * @param values the complete new content of the store, or an amendment's changes in the order of their writes
  * @param risks reasons why acknowledged records may be lost
  * @param conflicts what the operator must decide before the plan may be written
- * @param missing the known brokers that have no inventory, and are neither retired nor declared as lost
+ * @param missing the brokers that have replicas but no inventory, and are not declared as lost
  */
 public record Plan(
         Map<Key, byte[]> values,
@@ -21,7 +23,23 @@ public record Plan(
         List<String> warnings,
         List<String> risks,
         List<String> conflicts,
-        Set<Integer> missing) {
+        Set<Integer> missing,
+        Wait awaits) {
+    /** How long the brokers wait before they write the plan. */
+    public enum Wait {
+        NONE,
+        /** For the known brokers that have not reported. */
+        BRIEFLY,
+        /** Until further brokers report, or an operator decides. */
+        INDEFINITELY
+    }
+
+    /** Returns the flags with which the command gives up these brokers and accepts all risks. */
+    public static String consentFlags(Collection<Integer> brokers) {
+        String ids = brokers.stream().map(String::valueOf).collect(Collectors.joining(","));
+        return (ids.isEmpty() ? "" : "--lost-broker " + ids + " ") + "--accept-data-loss";
+    }
+
     /** A rebuilt partition, and the end offset of the log that it continues with. */
     public record Partition(String topic, PartitionId id, PartitionState state, long endOffset) {}
 }

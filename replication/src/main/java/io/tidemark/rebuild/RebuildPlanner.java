@@ -3,13 +3,12 @@ package io.tidemark.rebuild;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.coordination.Key;
-import io.tidemark.image.Tombstone;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.Condition;
-import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.move.MoveFailure;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -20,7 +19,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeMap;
@@ -39,6 +37,8 @@ public final class RebuildPlanner {
     private final List<Inventory> inventories;
     private final StaleMetadata stale;
     private final BrokerSurvey brokers;
+    /** Whether a partition with a risk is held. Otherwise the plan needs consent. */
+    private final boolean holds;
     /** The brokers that are declared as lost or have a replica after the rebuild. */
     private final Set<Integer> needed;
 
@@ -49,23 +49,35 @@ public final class RebuildPlanner {
     private final List<String> conflicts = new ArrayList<>();
     private final List<String> risks = new ArrayList<>();
 
-    private RebuildPlanner(List<Inventory> inventories, StaleMetadata stale, Set<Integer> lostBrokers) {
+    private RebuildPlanner(List<Inventory> inventories, StaleMetadata stale, Set<Integer> lostBrokers, boolean holds) {
+        this.holds = holds;
         this.inventories = inventories;
         this.stale = stale;
-        this.brokers = new BrokerSurvey(inventories, stale, lostBrokers);
+        this.brokers = new BrokerSurvey(inventories, stale, stale.incarnations(), lostBrokers, Set.of());
         this.needed = new HashSet<>(lostBrokers);
         this.values = new HashMap<>(stale.retained());
         this.warnings = new ArrayList<>(stale.warnings());
     }
 
+    /** Plans what brokers write without an operator. {@code remembered} has partitions that no inventory describes. */
+    static Plan repair(
+            List<Inventory> inventories,
+            Map<Key, byte[]> stored,
+            Map<PartitionId, ReplicaMetadata> remembered,
+            long nowMs) {
+        StaleMetadata stale = new StaleMetadata(stored);
+        remembered.forEach(stale::remember);
+        return new RebuildPlanner(inventories, stale, Set.of(), true).plan(Set.of(), Set.of(), nowMs);
+    }
+
+    /** Plans with an operator's decisions, and resumes every partition. */
     public static Plan plan(
             List<Inventory> inventories,
             Map<Key, byte[]> stored,
             Set<Integer> lostBrokers,
             Set<UUID> deletedTopics,
             long nowMs) {
-
-        return new RebuildPlanner(inventories, new StaleMetadata(stored), lostBrokers)
+        return new RebuildPlanner(inventories, new StaleMetadata(stored), lostBrokers, false)
                 .plan(lostBrokers, deletedTopics, nowMs);
     }
 
@@ -85,11 +97,14 @@ public final class RebuildPlanner {
             warnings.add("the store lists no brokers, so check that these are all: brokers=" + brokers.present()
                     + "; if one was left out, rebuild again with it before starting any broker");
         }
-        Map<UUID, TopicSurvey> topics = surveyTopics();
-        inventories.stream()
-                .flatMap(inventory -> inventory.memory().stream())
-                .flatMap(memory -> memory.deletedTopics().stream())
-                .forEach(id -> Optional.ofNullable(topics.remove(id)).ifPresent(topic -> addTombstone(topic, nowMs)));
+        Map<UUID, TopicSurvey> topics = TopicSurvey.all(inventories, stale);
+        for (UUID id : brokers.deletedTopics()) {
+            TopicSurvey topic = topics.remove(id);
+            if (topic != null) {
+                addTombstone(topic, nowMs);
+                warnings.add("a topic stays deleted, because a broker has seen its deletion: " + topic);
+            }
+        }
         deletedTopics.forEach(id -> declareDeleted(id, topics.remove(id), nowMs));
         selectTopics(topics.values()).forEach(topic -> addTopic(topic, controllerEpoch));
         reportMissingBrokers();
@@ -97,15 +112,34 @@ public final class RebuildPlanner {
                 MetadataKeys.divergedLogs(broker, brokers.incarnation(broker)),
                 logs.toString().getBytes(UTF_8)));
         Set<Integer> absent = new TreeSet<>(needed);
+        absent.addAll(brokers.lost());
         absent.removeAll(brokers.present());
         for (int broker : absent) {
             values.put(MetadataKeys.brokerIncarnation(broker), MetadataJson.encodeNumber(brokers.lastSeen(broker)));
-            // If it returns with its logs, it finds a rollback, and its logs are compared too.
+            // If it returns, it compares its logs before it registers (R41).
             values.put(MetadataKeys.brokerCheckpoint(broker), MetadataJson.encodeNumber(0));
         }
-        absent.addAll(brokers.lost());
-        absent.removeAll(lostBrokers);
-        return new Plan(values, List.copyOf(partitions), List.copyOf(warnings), List.copyOf(risks), conflicts, absent);
+        Set<Integer> missing = new TreeSet<>(absent);
+        missing.retainAll(needed);
+        missing.removeAll(lostBrokers);
+        Plan.Wait wait = absent.isEmpty() ? Plan.Wait.NONE : Plan.Wait.BRIEFLY;
+        return new Plan(
+                values,
+                partitions,
+                warnings,
+                risks,
+                conflicts,
+                missing,
+                isBlocked(missing) ? Plan.Wait.INDEFINITELY : wait);
+    }
+
+    private boolean isBlocked(Set<Integer> missing) {
+        // Clients of such a cluster could only create topics again that the missing brokers may have.
+        boolean servesNothing = missing.size() >= brokers.present().size()
+                && partitions.stream()
+                        .allMatch(partition -> partition.state().repair().isHeld());
+        boolean isComplete = missing.isEmpty() && risks.isEmpty();
+        return !conflicts.isEmpty() || servesNothing || !(isComplete || brokers.knowHolds());
     }
 
     /** A broker without replicas was probably emptied and removed, so its absence needs no consent. */
@@ -116,8 +150,11 @@ public final class RebuildPlanner {
                 missing.add(
                         "broker " + broker + " has no current data directory; topics that only it held may be missing");
             } else {
-                warnings.add("broker " + broker + " has no data directory and no known replica, and is taken as"
-                        + " retired; if it is not, rebuild again with it before starting any broker");
+                warnings.add(
+                        "broker " + broker + " has no data directory and no known replica, and is taken as" + " retired"
+                                + (brokers.areRunning()
+                                        ? ""
+                                        : "; if it is not, rebuild again with it before starting any broker"));
             }
         }
         risks.addAll(0, missing);
@@ -144,22 +181,8 @@ public final class RebuildPlanner {
         }
     }
 
-    private Map<UUID, TopicSurvey> surveyTopics() {
-        Map<UUID, TopicSurvey> topics = new TreeMap<>();
-        stale.topics().forEach((id, topic) -> topics.put(id, new TopicSurvey(topic.name(), id, Optional.of(topic))));
-        for (Inventory inventory : inventories) {
-            for (LogSummary log : inventory.logs()) {
-                topics.computeIfAbsent(log.id().topicId(), id -> new TopicSurvey(log.topic(), id, Optional.empty()))
-                        .add(inventory.brokerId(), log);
-            }
-        }
-        return topics;
-    }
-
     private void addTombstone(TopicSurvey topic, long nowMs) {
-        values.put(
-                MetadataKeys.tombstone(topic.id()),
-                MetadataJson.encode(new Tombstone(topic.id(), topic.name(), nowMs)));
+        values.put(MetadataKeys.tombstone(topic.id()), topic.tombstone(nowMs));
     }
 
     private void quarantine(int broker, PartitionId id) {
@@ -194,7 +217,7 @@ public final class RebuildPlanner {
         }
         boolean mayLackLogs = !brokers.lost().isEmpty()
                 || inventories.stream()
-                        .anyMatch(inventory -> brokers.condition(inventory.brokerId()) == Condition.FLUSHED_LOST
+                        .anyMatch(inventory -> brokers.condition(inventory.brokerId()) != Condition.INTACT
                                 || !inventory.unidentified().isEmpty());
         for (TopicSurvey topic : byHasLogs.getOrDefault(false, List.of())) {
             if (!mayLackLogs || selected.putIfAbsent(topic.name(), topic) != null) {
@@ -204,6 +227,11 @@ public final class RebuildPlanner {
         return selected.values();
     }
 
+    static String divergence(String partition, int broker) {
+        return partition + ": the log of broker " + broker + " has diverged; that broker keeps it in a"
+                + " directory whose name ends with -stray, and copies the chosen log";
+    }
+
     private void addTopic(TopicSurvey survey, long controllerEpoch) {
         TopicState topic = survey.rebuild(warnings);
         values.put(MetadataKeys.topic(topic.name()), MetadataJson.encode(topic));
@@ -211,15 +239,15 @@ public final class RebuildPlanner {
             PartitionId id = new PartitionId(topic.topicId(), number);
             PartitionRebuild partition = new PartitionRebuild(
                     topic, number, survey.logsOf(number), stale.state(id), brokers, controllerEpoch);
-            PartitionState state = partition.state();
+            boolean isHeld = holds && !partition.risks().isEmpty();
+            PartitionState state = isHeld ? partition.held() : partition.resumed();
             String name = topic.name() + "-" + number;
             values.put(MetadataKeys.partitionState(topic.name(), id), MetadataJson.encode(state));
-            partitions.add(new Plan.Partition(topic.name(), id, state, partition.endOffset()));
+            partitions.add(partition.describe(state));
             partition.replicas().forEach(needed::add);
-            for (int broker : partition.diverged()) {
+            for (int broker : isHeld ? List.<Integer>of() : partition.diverged()) {
                 quarantine(broker, id);
-                warnings.add(name + ": the log of broker " + broker + " has diverged; that broker keeps it in a"
-                        + " directory whose name ends with -stray, and copies the chosen log");
+                warnings.add(divergence(name, broker));
             }
             for (String risk : partition.risks()) {
                 risks.add(name + ": " + risk);

@@ -11,13 +11,16 @@ import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.Version;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.InventoryJson;
+import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.move.MoveFailure;
 import io.tidemark.move.Store;
 import io.tidemark.move.StoreContents;
 import io.tidemark.move.StoreCopy;
 import io.tidemark.move.StoreFence;
+import io.tidemark.partition.PartitionId;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,9 +30,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -37,17 +42,21 @@ import java.util.stream.Stream;
  * The requests of one round of a repair (R38). Any broker and the command may send them, and each can be repeated.
  * Every write checks the version of the marker, so it fails once the round or its writer has been replaced.
  *
- * @param marker the entry of the cluster id, whose value names the round
+ * @param marker the entry of the cluster id, whose value names the round. It is the plain id for an amendment (R41)
  */
 public record RepairSteps(Store store, Entry marker) {
     private static final int PART_BYTES = 128 * 1024;
 
-    /** Yields the current round, if the store is being repaired. */
+    /** Yields the current round, or the steps of an amendment if the store is open and has been repaired. */
     public static CompletableFuture<Optional<RepairSteps>> current(Store store) {
-        return store.get(CLUSTER_ID)
-                .thenApply(id -> StoreMarker.of(id)
-                        .filter(StoreMarker::isRepair)
-                        .map(marker -> new RepairSteps(store, id.orElseThrow())));
+        return store.get(CLUSTER_ID).thenCombine(store.list(MetadataKeys.REPORTS), (id, reports) -> {
+            boolean isRepair = StoreMarker.of(id).map(StoreMarker::isRepair).orElse(!reports.isEmpty());
+            return id.filter(found -> isRepair).map(found -> new RepairSteps(store, found));
+        });
+    }
+
+    public boolean isFenced() {
+        return StoreMarker.parse(marker.valueText()).isPresent();
     }
 
     /**
@@ -102,36 +111,128 @@ public record RepairSteps(Store store, Entry marker) {
     private CompletableFuture<?> put(Key key, byte[] value) {
         return store.get(key)
                 .thenCompose(found -> store.commit(
-                        Store.put(Txn.builder().check(CLUSTER_ID, marker.version()), key, value, found.orElse(null))
-                                .build()));
+                        Store.put(guarded(), key, value, found.orElse(null)).build()));
     }
 
-    /** Yields the brokers that have reported in this round, with the number of parts of each inventory. */
-    public CompletableFuture<Map<Integer, Integer>> reports() {
-        return store.list(MetadataKeys.REPORTS)
-                .thenApply(found -> found.stream()
-                        .filter(report -> report.valueText().endsWith(marker.valueText()))
-                        .collect(Collectors.toMap(
-                                report -> Integer.valueOf(report.key().name()),
-                                report -> Integer.valueOf(report.valueText().split(" ", 2)[0]))));
+    private Txn.Builder guarded() {
+        return Txn.builder().check(CLUSTER_ID, marker.version());
     }
 
-    /** Runs the planner on the result of {@link #reports}. */
-    public CompletableFuture<Plan> plan(
-            Map<Integer, Integer> reports, Set<Integer> lostBrokers, Set<UUID> deletedTopics, long nowMs) {
-        return store.readAll().thenApply(found -> {
-            if (!Objects.equals(marker, found.entries().get(CLUSTER_ID)) || reports.isEmpty()) {
-                throw new MoveFailure("no broker has reported yet, or the repair has advanced meanwhile: store=" + store
-                        + ", clusterId=" + clusterId()
-                        + "; start the brokers, and run the command again if they stay fenced");
+    /** Yields the brokers that have reported in this round. */
+    public CompletableFuture<Set<Integer>> reports() {
+        return store.list(MetadataKeys.REPORTS).thenApply(found -> brokersOfRound(found.stream()));
+    }
+
+    private Set<Integer> brokersOfRound(Stream<Entry> reports) {
+        return reports.filter(report -> report.valueText().endsWith(marker.valueText()))
+                .map(RepairSteps::brokerOf)
+                .collect(Collectors.toSet());
+    }
+
+    private static Stream<Entry> reportsIn(StoreContents found) {
+        return found.entries().values().stream().filter(entry -> MetadataKeys.REPORTS.isAncestorOf(entry.key()));
+    }
+
+    /** Plans without an operator. {@code remembered} has partitions of which no replica has reported. */
+    public CompletableFuture<Plan> plan(Map<PartitionId, ReplicaMetadata> remembered, long nowMs) {
+        return store.readAll()
+                .thenApply(found -> RebuildPlanner.repair(inventories(found), found.values(), remembered, nowMs));
+    }
+
+    /** Plans with an operator's decisions, and writes the plan if it is approved. */
+    public CompletableFuture<Plan> decide(
+            Set<Integer> lostBrokers,
+            Set<UUID> deletedTopics,
+            long nowMs,
+            Predicate<Plan> isApproved,
+            Consumer<String> progress) {
+        return store.readAll().thenCompose(found -> {
+            if (isFenced()) {
+                Plan plan = RebuildPlanner.plan(inventories(found), found.values(), lostBrokers, deletedTopics, nowMs);
+                return isApproved.test(plan) ? commit(plan, progress).thenApply(done -> plan) : completedFuture(plan);
             }
-            List<Inventory> inventories = new ArrayList<>();
-            new TreeMap<>(reports).forEach((broker, parts) -> inventories.add(inventory(found, broker, parts)));
-            return RebuildPlanner.plan(inventories, found.values(), lostBrokers, deletedTopics, nowMs);
+            if (!deletedTopics.stream()
+                    .allMatch(id -> found.find(MetadataKeys.tombstone(id)).isPresent())) {
+                throw new MoveFailure("the brokers are serving again, so nothing was changed: deletedTopics="
+                        + deletedTopics + "; use 'tidemark topic delete' instead of --deleted-topic");
+            }
+            Amendment amendment = amendment(found, Amendment.OPERATOR, lostBrokers);
+            Plan plan = amendment.plan(nowMs);
+            return isApproved.test(plan) ? amend(found, plan, amendment.diverged()) : completedFuture(plan);
         });
     }
 
-    private static Inventory inventory(StoreContents found, int broker, int parts) {
+    /** Applies the published inventory of a late broker, and then lets that broker register. */
+    public CompletableFuture<Plan> admit(int broker, long nowMs) {
+        return store.readAll().thenCompose(found -> {
+            Amendment amendment = amendment(found, broker, Set.of());
+            Plan plan = amendment.plan(nowMs);
+            Set<String> own = Objects.requireNonNullElse(amendment.diverged().remove(broker), Set.of());
+            Txn.Builder last = quarantine(found, broker, amendment.incarnation(), own);
+            found.find(MetadataKeys.brokerCheckpoint(broker))
+                    .ifPresent(mark -> last.delete(mark.key(), mark.version()));
+            return amend(found, plan, amendment.diverged())
+                    .thenCompose(done -> store.commit(last.build()))
+                    .thenApply(done -> plan);
+        });
+    }
+
+    /** Lets an absent broker register without a comparison, because its directory is new. */
+    public CompletableFuture<?> unmark(Entry checkpoint) {
+        return store.commit(
+                guarded().delete(checkpoint.key(), checkpoint.version()).build());
+    }
+
+    private Amendment amendment(StoreContents found, int broker, Set<Integer> lostBrokers) {
+        return new Amendment(inventories(found), brokersOfRound(reportsIn(found)), found.values(), broker, lostBrokers);
+    }
+
+    /** A broker with a diverged log loses its registration first, so that it cannot join the ISR with that log. */
+    private CompletableFuture<Plan> amend(StoreContents found, Plan plan, Map<Integer, Set<String>> diverged) {
+        List<Txn.Builder> writes = new ArrayList<>();
+        diverged.forEach((broker, logs) -> writes.add(quarantine(found, broker, 0, logs)));
+        plan.values().forEach((key, value) -> writes.add(found.put(guarded(), key, value)));
+        CompletableFuture<?> written = completedFuture(true);
+        for (Txn.Builder txn : writes) {
+            written = written.thenCompose(done -> store.commit(txn.build()));
+        }
+        return written.thenApply(done -> plan);
+    }
+
+    /** Makes a broker quarantine logs and then register. Writing its counter fails a registration that is in flight. */
+    private Txn.Builder quarantine(StoreContents found, int broker, long incarnationMin, Set<String> logs) {
+        Key counter = MetadataKeys.brokerIncarnation(broker);
+        long incarnation = Math.max(incarnationMin, MetadataJson.numberOf(found.find(counter)));
+        Key list = MetadataKeys.divergedLogs(broker, incarnation);
+        Set<String> all = new TreeSet<>(logs);
+        found.find(list).ifPresent(earlier -> earlier.valueText().lines().forEach(all::add));
+        Txn.Builder txn = found.put(guarded(), counter, MetadataJson.encodeNumber(incarnation));
+        found.find(MetadataKeys.brokerId(broker)).ifPresent(entry -> txn.delete(entry.key(), entry.version()));
+        return all.isEmpty() ? txn : found.put(txn, list, String.join("\n", all).getBytes(UTF_8));
+    }
+
+    /** Returns the inventories of this round, or all of them for an amendment. */
+    private List<Inventory> inventories(StoreContents found) {
+        Set<Integer> ofRound = brokersOfRound(reportsIn(found));
+        if (!marker.equals(found.entries().get(CLUSTER_ID)) || (isFenced() && ofRound.isEmpty())) {
+            throw new MoveFailure("no broker has reported yet, or the repair has advanced meanwhile: store=" + store
+                    + ", clusterId=" + clusterId()
+                    + "; start the brokers, and run the command again if they stay fenced");
+        }
+        return reportsIn(found)
+                .filter(report -> !isFenced() || ofRound.contains(brokerOf(report)))
+                .map(report -> inventory(found, report))
+                .toList();
+    }
+
+    /** Parses the key of a report, or that of a part of an inventory. */
+    private static int brokerOf(Entry entry) {
+        return Integer.parseInt(entry.key().name().split("-", 2)[0]);
+    }
+
+    private static Inventory inventory(StoreContents found, Entry report) {
+        int broker = brokerOf(report);
+        int parts = Integer.parseInt(report.valueText().split(" ", 2)[0]);
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         for (int i = 0; i < parts; i++) {
             found.find(partKey(broker, i)).ifPresent(part -> bytes.writeBytes(part.value()));
@@ -148,11 +249,14 @@ public record RepairSteps(Store store, Entry marker) {
                         .thenCompose(found -> write(plan, taken.versions().get(0), found, progress)));
     }
 
-    /** The reports stay until the fence is gone, so that another writer can finish. */
+    /** The reports of the plan stay until the next rebuild, for another writer and for amendments. */
     private CompletableFuture<?> write(Plan plan, Version taken, StoreContents found, Consumer<String> progress) {
+        Set<Integer> ofRound = brokersOfRound(reportsIn(found));
         List<Entry> reports = found.entries().values().stream()
                 .filter(entry -> MetadataKeys.REPORTS.isAncestorOf(entry.key())
                         || MetadataKeys.INVENTORIES.isAncestorOf(entry.key()))
+                .filter(entry -> ofRound.contains(brokerOf(entry)))
+                .filter(entry -> !plan.values().containsKey(MetadataKeys.brokerCheckpoint(brokerOf(entry))))
                 .toList();
         Map<Key, byte[]> wanted = new TreeMap<>(plan.values());
         reports.forEach(entry -> wanted.put(entry.key(), entry.value()));
@@ -161,7 +265,6 @@ public record RepairSteps(Store store, Entry marker) {
         Txn.Builder open = StoreFence.unmark(Txn.builder(), clusterId(), taken, epoch, fenced);
         return new StoreCopy(store, taken, found.entries(), progress)
                 .write(wanted)
-                .thenCompose(written -> store.commit(open.build()))
-                .thenCompose(opened -> delete(store, opened.versions().get(0), reports.stream()));
+                .thenCompose(written -> store.commit(open.build()));
     }
 }

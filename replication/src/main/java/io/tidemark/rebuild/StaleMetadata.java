@@ -5,6 +5,7 @@ import io.tidemark.image.TopicState;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
@@ -23,6 +25,7 @@ final class StaleMetadata {
     private final Map<UUID, TopicState> topics = new TreeMap<>();
     private final Map<PartitionId, PartitionState> states = new HashMap<>();
     private final Map<Integer, Long> incarnations = new TreeMap<>();
+    private final Set<Integer> absent = new TreeSet<>();
     private final Map<Key, Long> counters = new HashMap<>();
     private final Map<Key, byte[]> retained = new HashMap<>();
     private final List<String> warnings = new ArrayList<>();
@@ -47,6 +50,9 @@ final class StaleMetadata {
         } else if (MetadataKeys.BROKER_INCARNATIONS.isAncestorOf(key)) {
             incarnations.put(Integer.valueOf(key.name()), MetadataJson.decodeNumber(key.path(), value));
             retained.put(key, value);
+        } else if (MetadataKeys.BROKER_CHECKPOINTS.isAncestorOf(key)
+                && Arrays.equals(value, MetadataJson.encodeNumber(0))) {
+            absent.add(Integer.valueOf(key.name()));
         } else if (key.equals(MetadataKeys.CONTROLLER_EPOCH) || key.equals(MetadataKeys.PRODUCER_IDS)) {
             counters.put(key, MetadataJson.decodeNumber(key.path(), value));
         } else if (MetadataKeys.ADMIN.isAncestorOf(key)) {
@@ -58,6 +64,17 @@ final class StaleMetadata {
             // Other broker keys, such as the counters that detect a rollback, must not outlive the rebuild.
             retained.put(key, value);
         }
+    }
+
+    /** Adds metadata that the store may have lost. */
+    void remember(PartitionId id, ReplicaMetadata seen) {
+        topics.merge(id.topicId(), seen.topic(), (stored, other) -> other.isNewerThan(stored) ? other : stored);
+        states.merge(id, seen.state(), (stored, other) -> other.isNewerThan(stored) ? other : stored);
+    }
+
+    /** Returns the brokers that have missed the last rebuild, and have not returned. */
+    Set<Integer> absent() {
+        return absent;
     }
 
     Map<UUID, TopicState> topics() {

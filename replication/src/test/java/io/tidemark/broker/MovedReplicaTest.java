@@ -16,6 +16,7 @@ import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
+import io.tidemark.partition.RepairOutcome;
 import io.tidemark.partition.Replica;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -223,7 +224,8 @@ class MovedReplicaTest {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                RepairOutcome.NONE);
         Txn txn = Txn.builder()
                 .update(entry.key(), MetadataJson.encode(old), entry.version())
                 .build();

@@ -6,6 +6,7 @@ import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
+import io.tidemark.partition.RepairOutcome;
 import io.tidemark.partition.Replica;
 import io.tidemark.wire.Schema;
 import java.util.List;
@@ -106,6 +107,7 @@ final class Fixtures {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                RepairOutcome.NONE);
     }
 }

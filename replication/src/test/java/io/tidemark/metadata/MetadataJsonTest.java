@@ -13,6 +13,7 @@ import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
+import io.tidemark.partition.RepairOutcome;
 import io.tidemark.partition.Replica;
 import io.tidemark.wire.Schema;
 import java.math.BigInteger;
@@ -47,7 +48,8 @@ class MetadataJsonTest {
             List.of(),
             RecordLoss.NONE,
             Replica.NONE,
-            AcceptedRecords.NONE);
+            AcceptedRecords.NONE,
+            RepairOutcome.NONE);
     private static final String STATE_JSON = "{\"assignment\":[1,2,3],\"adding\":[],\"removing\":[],\"target\":[],"
             + "\"leader\":{\"broker\":1,\"incarnation\":10},\"leaderEpoch\":4,\"partitionEpoch\":9,"
             + "\"isr\":[{\"broker\":1,\"incarnation\":10}],\"elr\":[{\"broker\":2,\"incarnation\":20}],"
@@ -205,7 +207,8 @@ class MetadataJsonTest {
                 PartitionState.targetOf(assignment, List.of(100), List.of(0)),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                RepairOutcome.NONE);
 
         assertEquals(state, MetadataJson.decodePartition(KEY, MetadataJson.encode(state)));
     }

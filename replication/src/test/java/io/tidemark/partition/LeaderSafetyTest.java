@@ -87,7 +87,8 @@ class LeaderSafetyTest {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                RepairOutcome.NONE);
         PartitionLeader leader = new PartitionLeader(
                 new PartitionId(new UUID(0, 1), 0),
                 self,
@@ -154,7 +155,8 @@ class LeaderSafetyTest {
                     List.of(),
                     RecordLoss.NONE,
                     Replica.NONE,
-                    AcceptedRecords.NONE);
+                    AcceptedRecords.NONE,
+                    RepairOutcome.NONE);
             logEnd = random.nextInt(20);
             initialHighWatermark = logEnd == 0 ? 0 : random.nextInt((int) logEnd);
             highWatermark = initialHighWatermark;

@@ -198,7 +198,8 @@ final class ModelWorld {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                RepairOutcome.NONE);
         for (int i = 0; i < records; i++) {
             MemoryLog.Entry entry = new MemoryLog.Entry(1, ++lastId);
             for (int id = 0; id < Math.max(isr, minIsr); id++) {

@@ -32,7 +32,8 @@ class PartitionFollowerTest {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                RepairOutcome.NONE);
     }
 
     // RP-02: leader {1:0, 2:10, 5:12}, follower {1:0, 3:8, 4:11}.

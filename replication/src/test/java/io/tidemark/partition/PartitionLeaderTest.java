@@ -49,7 +49,8 @@ class PartitionLeaderTest {
                 List.of(),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                RepairOutcome.NONE);
     }
 
     @BeforeEach

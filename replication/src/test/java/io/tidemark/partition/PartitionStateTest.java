@@ -89,7 +89,8 @@ class PartitionStateTest {
                 PartitionState.targetOf(List.of(1, 2), List.of(3), List.of(2)),
                 RecordLoss.NONE,
                 Replica.NONE,
-                AcceptedRecords.NONE);
+                AcceptedRecords.NONE,
+                RepairOutcome.NONE);
 
         assertTrue(growing.isReplica(3));
         assertEquals(2, growing.effectiveMinIsr());

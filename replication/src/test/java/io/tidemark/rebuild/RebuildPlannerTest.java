@@ -257,16 +257,34 @@ class RebuildPlannerTest {
 
     private Inventory broker(int id, LogSummary... logs) {
         Inventory inventory = new Inventory(
-                "cluster", id, INCARNATION, condition, 7, List.of(logs), List.of(), List.of(), Optional.empty());
+                "cluster",
+                id,
+                INCARNATION,
+                condition,
+                7,
+                List.of(logs),
+                List.of(),
+                List.of(),
+                List.of(),
+                Optional.empty());
         assertEquals(inventory, InventoryJson.decompress("key", InventoryJson.compress(inventory)));
         assertEquals(inventory, InventoryJson.decode(InventoryJson.encode(inventory)));
         return inventory;
     }
 
     private Inventory running(int id, List<Replica> seen, LogSummary log) {
-        Inventory.Memory memory = new Inventory.Memory(seen, List.of(), 1, 1, true);
+        Inventory.Memory memory = new Inventory.Memory(seen, 1, 1, true, true);
         return new Inventory(
-                "cluster", id, INCARNATION, condition, 7, List.of(log), List.of(), List.of(), Optional.of(memory));
+                "cluster",
+                id,
+                INCARNATION,
+                condition,
+                7,
+                List.of(log),
+                List.of(),
+                List.of(),
+                List.of(),
+                Optional.of(memory));
     }
 
     private Plan plan(Inventory... inventories) {

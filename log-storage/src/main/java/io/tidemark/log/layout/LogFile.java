@@ -16,6 +16,7 @@ public enum LogFile {
     KAFKA_LOG_STARTS("log-start-offset-checkpoint", Place.DATA_DIRECTORY, Kind.DERIVED),
     HIGH_WATERMARKS("replication-offset-checkpoint", Place.DATA_DIRECTORY, Kind.DERIVED),
     METADATA_CHECKPOINT("tidemark.metadata-checkpoint", Place.DATA_DIRECTORY, Kind.DATA),
+    DELETED_TOPICS("tidemark.deleted-topics", Place.DATA_DIRECTORY, Kind.DATA),
     RETENTION("tidemark.retention", Place.DATA_DIRECTORY, Kind.DATA),
     POSITIONS("tidemark.positions", Place.DATA_DIRECTORY, Kind.DATA),
     /** Written by a broker. */

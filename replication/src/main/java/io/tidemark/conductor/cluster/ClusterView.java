@@ -84,13 +84,14 @@ public final class ClusterView {
         return latest.values();
     }
 
-    /** Replaces all topics and states, because a repair may have dropped some without a tombstone. */
+    /** Replaces all topics and states, because a repair may have dropped some, or have missed their deletion. */
     public void replace(List<StoredPartition> repaired) {
         unpublishedDeletions.addAll(topics.keySet());
         topics.clear();
         states.clear();
         unpublished.clear();
         isDirty = true;
+        repaired.forEach(partition -> deleted.remove(partition.id().topicId()));
         repaired.forEach(this::apply);
     }
 

@@ -420,7 +420,7 @@ public final class BrokerSession {
                 return;
             }
             Optional<String> evidence = Optional.ofNullable(rollbackOf(found)).or(found::lostState);
-            if (evidence.isPresent()) {
+            if (evidence.isPresent() || MetadataJson.isAbsenceMark(found.checkpoint())) {
                 beginRepair(current, clusterId, evidence, found.broker());
                 return;
             }
@@ -611,7 +611,7 @@ public final class BrokerSession {
                 directory.beginIncarnation(clusterId, incarnation, missedCheckpoints),
                 kept -> {
                     if (current == attempt) {
-                        register(current, with, clusterId, profile.at(incarnation, kept), found.incarnation());
+                        register(current, with, clusterId, profile.at(incarnation, kept), found);
                     }
                 },
                 failure -> {
@@ -623,19 +623,22 @@ public final class BrokerSession {
                 });
     }
 
-    private void register(
-            int current, Session with, String clusterId, BrokerRegistration broker, Optional<Entry> counter) {
+    private void register(int current, Session with, String clusterId, BrokerRegistration broker, Found found) {
         endLapse("the coordination service is reachable again, starting a new incarnation: incarnation="
                 + broker.incarnation());
         Key counterKey = MetadataKeys.brokerIncarnation(profile.brokerId());
         byte[] count = MetadataJson.encodeNumber(broker.incarnation());
         Txn.Builder txn = Txn.builder();
+        Optional<Entry> counter = found.incarnation();
         if (counter.isPresent()) {
             txn.update(counterKey, count, counter.get().version());
         } else {
             txn.create(counterKey, count);
         }
         txn.createEphemeral(MetadataKeys.brokerId(profile.brokerId()), MetadataJson.encode(broker), with);
+        // A repair that has ended since the read has changed this key.
+        found.checkpoint().ifPresent(checkpoint -> txn.check(checkpoint.key(), checkpoint.version()));
+        directory.controllerEpochSeen(MetadataJson.numberOf(found.controllerEpoch()));
         commit(current, txn.build(), result -> {
             if (result instanceof TxnResult.Committed committed) {
                 registeredAs(new Registration(

@@ -256,6 +256,8 @@ final class Oracle implements SimBroker.Listener {
                 String[] parts = path.split("/", -1);
                 onRecord(model(Integer.parseInt(parts[parts.length - 2])), SeenRecord.parse(entry.valueText()));
             }
+        } else if (path.startsWith("/brokers/diverged/")) {
+            mirrors(Integer.parseInt(entry.key().name().split("-", -1)[0])).forEach(mirror -> mirror.released = true);
         } else if (path.equals("/controller")) {
             controller = (int) Json.number(Json.object(entry.valueText()), "broker");
         } else if (path.equals("/controller_epoch")) {
@@ -354,7 +356,7 @@ final class Oracle implements SimBroker.Listener {
                 }
             }
             for (SeenRecord.Member member : next.isr()) {
-                if (!before.isr().contains(member) && !member.equals(next.leader())) {
+                if (!before.isr().contains(member) && !before.isAmendedIn(next) && !member.equals(next.leader())) {
                     Mirror leader = mirror(next.leader().broker(), model.partition);
                     model.checkJoin(next, mirror(member.broker(), model.partition), leader, member);
                 }

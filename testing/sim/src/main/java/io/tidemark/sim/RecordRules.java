@@ -38,6 +38,10 @@ final class RecordRules {
             Map<Integer, SeenBroker> registered,
             Sometimes sometimes) {
         String where = "partition=" + partition + ", before=[" + before + "], next=[" + next + "]";
+        if (before.isAmendedIn(next)) {
+            sometimes.reached("held partition planned again");
+            return;
+        }
         if (next.partitionEpoch() != before.partitionEpoch() + 1
                 || next.leaderEpoch() < before.leaderEpoch()
                 || next.leaderEpoch() > before.leaderEpoch() + 1) {

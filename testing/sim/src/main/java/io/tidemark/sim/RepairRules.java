@@ -48,6 +48,11 @@ final class RepairRules {
         return repairs;
     }
 
+    /** Returns whether the broker has missed the last repair, and has not returned. */
+    boolean isAbsent(SimBroker broker) {
+        return cluster.store().text("/brokers/checkpoints/" + broker.id).equals("0");
+    }
+
     /** Ends the sessions of all brokers, as a long outage does. */
     void endSessions() {
         SimStore store = cluster.store();
@@ -106,6 +111,9 @@ final class RepairRules {
         isRolledBack = false;
         cluster.world().trace().line("the store is repaired");
         oracle.sometimes().reached(REPAIRED);
+        if (cluster.brokers().stream().anyMatch(this::isAbsent)) {
+            oracle.sometimes().reached("metadata repaired without a broker");
+        }
         UUID loaded = oracle.admin().loadedId();
         oracle.admin().reload(store.entries());
         if (!Objects.equals(loaded, oracle.admin().loadedId())) {

@@ -7,17 +7,18 @@ import io.tidemark.metadata.StoreMarker;
 import io.tidemark.move.Store;
 import io.tidemark.rebuild.Plan;
 import io.tidemark.rebuild.RepairSteps;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** Restores the store at a random moment, and acts as the operator if the brokers have a reason to need one (L-20). */
 final class RestoreFaults implements FaultFamily {
     private static final long SECOND_NS = 1_000_000_000L;
+    private static final long ABSENCE_NS = 14 * SECOND_NS;
     private static final int PATIENCE_SECONDS = 30;
 
     private final SimCluster cluster;
@@ -32,21 +33,23 @@ final class RestoreFaults implements FaultFamily {
     @Override
     public boolean inject(Fault fault, SimBroker broker) {
         StoreBackup backup = StoreBackup.of(cluster);
-        nemesis.later(fault.durationNs(), () -> restore(backup, fault));
+        nemesis.later(fault.durationNs(), () -> restore(backup, fault, broker));
         return true;
     }
 
-    /** Waits until the backup lacks a change. The store then returns at another moment for each broker. */
-    private void restore(StoreBackup backup, Fault fault) {
+    /** Waits until the backup lacks a change. The store then returns at another moment for each broker, and for
+     * one of them often only after the repair. */
+    private void restore(StoreBackup backup, Fault fault, SimBroker absent) {
         if (cluster.brokers().stream().noneMatch(backup::isOlderThan)) {
-            nemesis.later(fault.number() * SECOND_NS / 1000 + 1_000_000, () -> restore(backup, fault));
+            nemesis.later(fault.number() * SECOND_NS / 1000 + 1_000_000, () -> restore(backup, fault, absent));
             return;
         }
         for (SimBroker broker : cluster.brokers()) {
             SimBroker.BrokerProcess process = broker.process();
             if (process != null && !process.isPaused()) {
                 process.links.cut(cluster.stores(), true);
-                nemesis.later(SECOND_NS / 4 + cluster.world().random().nextLong(SECOND_NS), () -> {
+                long absentNs = broker == absent && fault.number() % 3 != 0 ? ABSENCE_NS : SECOND_NS / 4;
+                nemesis.later(absentNs + cluster.world().random().nextLong(SECOND_NS), () -> {
                     if (!process.isDead() && !process.isPaused()) {
                         process.links.heal(cluster.stores());
                     }
@@ -59,6 +62,14 @@ final class RestoreFaults implements FaultFamily {
         cluster.oracle().repairs().restore(backup);
         if (!isWatching) {
             watch(0);
+        }
+    }
+
+    /** Gives a repair time to end before the absent brokers return. */
+    static void awaitRepair(SimCluster cluster) {
+        if (cluster.oracle().repairs().isRolledBack()) {
+            cluster.await(ABSENCE_NS, () -> !cluster.oracle().repairs().isRolledBack());
+            cluster.runFor(SECOND_NS);
         }
     }
 
@@ -76,6 +87,27 @@ final class RestoreFaults implements FaultFamily {
 
     private void intervene() {
         String reason = Objects.requireNonNull(cluster.broker(1).process()).observer.waitsFor;
+        requireReason(cluster, nemesis, reason);
+        if (cluster.store().state() == SimStore.State.OPEN) {
+            begin(cluster);
+        } else {
+            decide(cluster, Set.of());
+        }
+    }
+
+    /** Decides the partitions that are still held although all brokers have returned. */
+    static void consent(SimCluster cluster, Nemesis nemesis) {
+        requireReason(
+                cluster,
+                nemesis,
+                cluster.store().entries().values().stream()
+                        .map(Entry::valueText)
+                        .filter(text -> text.contains("\"held\":"))
+                        .collect(Collectors.joining()));
+        decide(cluster, Set.of());
+    }
+
+    private static void requireReason(SimCluster cluster, Nemesis nemesis, String reason) {
         cluster.world().trace().line("the operator reads: " + reason);
         boolean hasDamage = nemesis.done().stream()
                 .anyMatch(kind -> kind.family() == Fault.Family.DISK
@@ -87,23 +119,29 @@ final class RestoreFaults implements FaultFamily {
             throw new SimViolation("L-20", "the brokers do not repair the metadata: " + reason);
         }
         nemesis.reached("repair decided by the operator");
-        decide(cluster, Set.of());
     }
 
-    /** Does what the command does: starts a repair, or consents to the one that waits. */
-    static void decide(SimCluster cluster, Set<Integer> lostBrokers) {
+    private static void command(SimCluster cluster, Consumer<Store> steps) {
         try (Coordination client = cluster.store().connect("operator", cluster.oracle()::failLater)) {
-            Store store = new Store(cluster.store().uri, client, Runnable::run, millis -> new CompletableFuture<>());
-            RepairSteps round = RepairSteps.current(store).join().orElse(null);
-            if (round == null) {
-                Optional<Entry> id = store.get(Key.of(SimStore.CLUSTER_ID)).join();
-                RepairSteps.begin(
-                                store, id, StoreMarker.ofRepair(id.orElseThrow().valueText(), 0))
-                        .join();
-                return;
-            }
-            Map<Integer, Integer> reports = round.reports().join();
-            Plan plan = round.plan(reports, lostBrokers, Set.of(), 0).join();
+            steps.accept(new Store(cluster.store().uri, client, Runnable::run, millis -> new CompletableFuture<>()));
+        }
+    }
+
+    /** Starts a repair, as the command does. */
+    static void begin(SimCluster cluster) {
+        command(cluster, store -> {
+            Optional<Entry> id = store.get(Key.of(SimStore.CLUSTER_ID)).join();
+            RepairSteps.begin(store, id, StoreMarker.ofRepair(id.orElseThrow().valueText(), 0))
+                    .join();
+        });
+    }
+
+    /** Consents to the repair or the partitions that wait, as the command does. */
+    static void decide(SimCluster cluster, Set<Integer> lostBrokers) {
+        command(cluster, store -> {
+            RepairSteps round = RepairSteps.current(store).join().orElseThrow();
+            Plan plan = round.decide(lostBrokers, Set.of(), 0, dryRun -> false, progress -> {})
+                    .join();
             Scenario.demand(
                     "L-20",
                     plan.missing().isEmpty()
@@ -115,8 +153,8 @@ final class RestoreFaults implements FaultFamily {
                     .filter(id -> plan.conflicts().toString().contains(id))
                     .map(UUID::fromString)
                     .collect(Collectors.toSet());
-            round.commit(round.plan(reports, lostBrokers, deleted, 0).join(), progress -> {})
+            round.decide(lostBrokers, deleted, 0, approved -> true, progress -> {})
                     .join();
-        }
+        });
     }
 }

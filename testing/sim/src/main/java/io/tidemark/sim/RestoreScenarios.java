@@ -4,6 +4,7 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
 
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /** F49, R17, R38: the coordination store is rolled back to an earlier revision, and the brokers repair it. */
 final class RestoreScenarios {
@@ -30,12 +31,30 @@ final class RestoreScenarios {
     }
 
     @Setup(replicationFactor = 2)
-    void shouldWaitForABrokerWithoutKnownReplicas(Scenario scenario) {
+    void shouldWaitOnlyBrieflyForABrokerWithoutKnownReplicas(Scenario scenario) {
         StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("min.isr", "1"));
         SimBroker spare = spare(scenario);
         scenario.kill(spare);
         restoreRunningCluster(scenario, backup);
-        awaitReason(scenario, scenario.leader(), "--lost-broker " + spare.id);
+        awaitReason(scenario, scenario.leader(), "brokers without replicas");
+        scenario.runFor(5 * SECOND_NS);
+        demand("C-10", scenario.cluster.oracle().repairs().isRolledBack(), "the repair waits");
+        awaitRepair(scenario);
+        scenario.commit(5);
+    }
+
+    void shouldFinishWithoutAWriterThatHasStopped(Scenario scenario) {
+        StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1"));
+        restoreRunningCluster(scenario, backup);
+        SimStore store = scenario.cluster.store();
+        scenario.stepUntil(
+                "all reports",
+                () -> IntStream.of(1, 2, 3)
+                        .allMatch(
+                                id -> store.text("/brokers/reports/" + id).endsWith(store.text(SimStore.CLUSTER_ID))));
+        scenario.kill(scenario.cluster.broker(1));
+        awaitRepair(scenario);
+        scenario.commit(5);
     }
 
     /** The store lists only one broker, like a backup from before the others joined. */
@@ -91,7 +110,9 @@ final class RestoreScenarios {
     @Setup(brokers = 2, replicationFactor = 2, minIsr = 1)
     void shouldAskIfALostDiskMayHaveHadTheOnlyCopy(Scenario scenario) {
         restoreWithNewDisk(scenario);
-        awaitReason(scenario, scenario.leader(), "waits for consent");
+        awaitRepair(scenario);
+        scenario.runFor(SECOND_NS);
+        demand("C-10", scenario.record().isHeld(), "the partition waits for consent");
         RestoreFaults.decide(scenario.cluster, Set.of());
     }
 

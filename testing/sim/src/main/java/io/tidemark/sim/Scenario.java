@@ -25,7 +25,7 @@ final class Scenario implements AutoCloseable {
         this(Parameters.plain(brokers, 1, replicationFactor, minIsr), SEED);
     }
 
-    private Scenario(Parameters parameters, long seed) {
+    Scenario(Parameters parameters, long seed) {
         run = new SimRun(seed, parameters, List.of(), false);
         cluster = new SimCluster(seed, parameters, false);
         nemesis = new Nemesis(cluster, seed);
@@ -196,7 +196,7 @@ final class Scenario implements AutoCloseable {
 
     /** The broker must be dead. */
     void deleteLog(SimBroker broker, int partition) {
-        broker.deleteLog(partition);
+        broker.deleteLog(SimClient.TOPIC + "-" + partition);
         Mirror log = cluster.oracle().mirror(broker.id, partition);
         log.lost = true;
         log.mayLackUnflushed = true;

@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
  */
 final class Scenarios {
     static final List<Class<?>> GROUPS = List.of(
+            AbsenceScenarios.class,
             BarrierScenarios.class,
             CaseScenarios.class,
             ClientScenarios.class,

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param target the target of a reassignment; empty if none is in progress
  * @param lossEpoch the epoch of the latest unclean election, or -1
  * @param lossFrom that leader's log end offset when it started; -1 until it is reported
+ * @param isHeld whether a repair keeps the partition offline (R40)
  */
 record SeenRecord(
         List<Integer> assignment,
@@ -28,7 +29,8 @@ record SeenRecord(
         long controllerEpoch,
         List<Integer> target,
         int lossEpoch,
-        long lossFrom) {
+        long lossFrom,
+        boolean isHeld) {
     /** One incarnation of a broker. */
     record Member(int broker, long incarnation) {
         @Override
@@ -52,7 +54,8 @@ record SeenRecord(
                 Json.number(object, "controllerEpoch"),
                 brokers(object, "target"),
                 object.get("lossEpoch") instanceof Long epoch ? epoch.intValue() : -1,
-                object.get("lossFrom") instanceof Long offset ? offset : -1);
+                object.get("lossFrom") instanceof Long offset ? offset : -1,
+                object.containsKey("held"));
     }
 
     boolean fsynced() {
@@ -99,6 +102,14 @@ record SeenRecord(
                 && next.minIsr == minIsr;
     }
 
+    /** Returns whether a late broker or an operator has planned the partition again (R41). */
+    boolean isAmendedIn(SeenRecord next) {
+        return (isHeld || isr.isEmpty())
+                && next.leader.broker() < 0
+                && next.leaderEpoch > leaderEpoch
+                && next.partitionEpoch > partitionEpoch;
+    }
+
     /** Returns whether the only change is that one member marks its entry as lost, in a new epoch (R7e). */
     boolean isMarkedIn(SeenRecord next) {
         return Stream.concat(isr.stream(), elr.stream())
@@ -120,7 +131,8 @@ record SeenRecord(
                 controllerEpoch,
                 target,
                 lossEpoch,
-                lossFrom);
+                lossFrom,
+                isHeld);
     }
 
     /** Returns whether the broker is a current or target replica. */

@@ -604,8 +604,8 @@ final class SimBroker {
     }
 
     /** The process must be dead. */
-    void deleteLog(int partition) {
-        Path log = logDirectory(partition);
+    void deleteLog(String name) {
+        Path log = logDirectory(0).resolveSibling(name);
         disk.withoutFaults(() -> {
             try {
                 for (Path file : disk.list(log)) {

@@ -77,6 +77,9 @@ final class SimRun {
         SimViolation violation = null;
         try {
             play(cluster, nemesis);
+            if (nemesis.done().contains(Fault.Kind.ROLL_BACK_STORE)) {
+                RollbackRun.check(seed);
+            }
         } catch (SimViolation found) {
             violation = found;
         } catch (RuntimeException | Error thrown) {
@@ -170,6 +173,7 @@ final class SimRun {
             groups.start();
         }
         cluster.runFor(FAULTS_NS);
+        RestoreFaults.awaitRepair(cluster);
         cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
         converge(cluster, nemesis);
         if (retention != null && !faults.isEmpty()) {
@@ -242,7 +246,9 @@ final class SimRun {
         // name.
         for (int i = 0; i < 3 && !cluster.await(PATIENCE_NS, () -> hasConverged(cluster)) && needsHelp(cluster); i++) {
             deleteRejectedTopic(cluster);
-            if (needsUncleanElection(cluster)) {
+            if (cluster.oracle().admin().living().stream().anyMatch(SeenRecord::isHeld)) {
+                RestoreFaults.consent(cluster, nemesis);
+            } else if (needsUncleanElection(cluster)) {
                 electUnclean(cluster);
             }
         }

@@ -24,7 +24,11 @@ final class SplitScenarios {
     void shouldAskBeforeItDropsRecordsOfTheSameEpoch() {
         try (Scenario scenario = new Scenario(2, 2, 1)) {
             SimBroker alone = split(scenario, Acks.ALL);
-            RestoreScenarios.awaitReason(scenario, alone, "2 records from offset 1 that may be committed");
+            scenario.runFor(5 * SECOND_NS);
+            scenario.await("a reply", scenario.cluster.addClient().client().electUnclean(TOPIC)::isDone);
+            boolean isHeld = scenario.cluster.store().entries().values().stream()
+                    .anyMatch(entry -> entry.valueText().contains("2 records from offset 1 that may be committed"));
+            demand("C-10", isHeld, "the partition waits for consent, and no election replaces that");
             RestoreFaults.decide(scenario.cluster, Set.of());
             expectFirstSide(scenario);
             demand("C-10", alone.logs().stream().anyMatch(name -> name.endsWith("-stray")), "the other side is kept");

@@ -1,12 +1,11 @@
 package io.tidemark.sim;
 
-import static io.tidemark.sim.RestoreScenarios.awaitReason;
 import static io.tidemark.sim.RestoreScenarios.awaitRepair;
 import static io.tidemark.sim.RestoreScenarios.backUpBefore;
 import static io.tidemark.sim.RestoreScenarios.restoreRunningCluster;
 import static io.tidemark.sim.RestoreScenarios.restoreStoppedCluster;
 import static io.tidemark.sim.RestoreScenarios.restoreWithNewDisk;
-import static io.tidemark.sim.Scenario.SECOND_NS;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -59,15 +58,14 @@ final class RestoreScenariosTest {
         SimBroker lost = scenario.replica(0, scenario.leader());
         scenario.kill(lost);
         restoreRunningCluster(scenario, backup);
-        awaitReason(scenario, scenario.leader(), "--lost-broker " + lost.id + " ");
+        awaitRepair(scenario);
+        assertTrue(scenario.record().isHeld());
         RestoreFaults.decide(scenario.cluster, Set.of(lost.id));
         scenario.commit(5);
-        scenario.runFor(SECOND_NS);
 
-        // This changes no key. It tells the oracle to expect a repair.
-        scenario.cluster.oracle().repairs().restore(StoreBackup.of(scenario.cluster));
         scenario.start(lost);
-        awaitRepair(scenario);
+        scenario.awaitInSync(lost, true);
+        assertEquals(1, scenario.cluster.oracle().repairs().repairs());
         scenario.commit(5);
     }
 
@@ -80,12 +78,19 @@ final class RestoreScenariosTest {
         });
         scenario.kill(lost);
         restoreRunningCluster(scenario, backup);
-        awaitReason(scenario, scenario.leader(), "--lost-broker " + lost.id + " ");
-        RestoreFaults.decide(scenario.cluster, Set.of(lost.id));
+        awaitRepair(scenario);
 
         scenario.replaceDisk(lost);
 
-        assertEquals(3, scenario.cluster.oracle().lastIncarnation(lost.id).incarnation());
+        // The inventory has used incarnation 3.
+        assertEquals(4, scenario.cluster.oracle().lastIncarnation(lost.id).incarnation());
+    }
+
+    /** With this seed, a late broker knows of a reassignment away from a replica that has a second history. */
+    @Test
+    @Tag("slow")
+    void shouldDeleteNoLogOfAHeldPartition() {
+        assertDoesNotThrow(() -> RollbackRun.check(7), "seed=7");
     }
 
     /** Broker 1 writes the result. */

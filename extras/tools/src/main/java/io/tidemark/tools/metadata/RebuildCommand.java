@@ -46,8 +46,7 @@ final class RebuildCommand extends Subcommand implements Runnable {
     @Option(
             names = "--cluster-id",
             paramLabel = "ID",
-            description =
-                    "With --live: start a repair, also of an empty store. No broker serves until all have reported.")
+            description = "With --live: start a repair, also of an empty store. No broker serves until it has ended.")
     private String clusterId = "";
 
     @Option(

@@ -28,6 +28,7 @@ public final class DirectoryCheck {
             "cleaner-offset-checkpoint",
             "coordination",
             "lost+found",
+            "tidemark.deleted-topics",
             "tidemark.metadata-checkpoint",
             "tidemark.probe",
             "tidemark.reserve",

@@ -1,0 +1,232 @@
+package io.tidemark.sim;
+
+import static io.tidemark.sim.Scenario.SECOND_NS;
+import static io.tidemark.sim.Scenario.demand;
+
+import io.tidemark.client.internal.SteppedClient;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** R40, R41: the store is repaired without broker 3, which returns later. */
+final class AbsenceScenarios {
+    void shouldResumeWithoutALossAndTruncateTheTailOfAnAbsentLeader() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = run.create("a", 2, 3, 1, 2);
+            run.backUp();
+            run.scenario.isolate(run.third);
+            var unused = topic.send(run.client);
+            run.scenario.runFor(SECOND_NS / 10);
+            run.third.kill();
+            run.repair();
+            topic.commit(run.client);
+            run.bringBack();
+            expectWhole(topic);
+        }
+    }
+
+    void shouldHoldOnlyThePartitionsThatNeedTheAbsentBroker() {
+        try (Absence run = new Absence()) {
+            RollbackTopic shared = run.create("shared", 1, 3, 1);
+            run.backUp();
+            RollbackTopic alone = run.create("alone", 1, 3);
+            run.third.kill();
+            run.repair();
+            demand("C-10", shared.isHeld() && alone.isHeld(), "both wait: " + shared + ", " + alone);
+            run.create("other", 2, 1, 2);
+            run.bringBack();
+            expectWhole(shared);
+            expectWhole(alone);
+            demand("C-10", !alone.entry().contains("retention"), "the topic's own settings: " + alone.entry());
+        }
+    }
+
+    void shouldHoldAPartitionIfAnotherReplicaHasLostPower() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = run.create("a", 2, 3, 1, 2);
+            run.backUp();
+            run.third.kill();
+            run.broker(1).powerFail();
+            run.repair();
+            demand("C-10", topic.isHeld(), "waits: " + topic);
+            run.bringBack();
+            expectWhole(topic);
+        }
+    }
+
+    void shouldNotResumeWithALogThatWasLostWhileItWasHeld() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = run.create("a", 1, 1, 3);
+            run.backUp();
+            run.third.kill();
+            topic.commit(run.client);
+            run.repair();
+            run.broker(1).kill();
+            run.broker(1).deleteLog("a-0");
+            run.scenario.start(run.broker(1));
+            run.scenario.runFor(SECOND_NS);
+            run.bringBack();
+            demand("C-10", topic.isHeld(), "needs consent: " + topic);
+            RestoreFaults.decide(run.scenario.cluster, Set.of());
+            topic.check();
+        }
+    }
+
+    /** Only broker 3 knows of the lower min ISR, and it keeps running. */
+    void shouldDeclareALossAndKeepTheResumedHistoryAtAReturn() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = run.create("a", 2, 3, 1, 2);
+            run.backUp();
+            run.leaveThirdAlone();
+            run.scenario.await("altered", run.client.alterTopic("a", Map.of("min.isr", "1"))::isDone);
+            topic.commit(run.client);
+            run.scenario.cutFromCoordination(run.third);
+            run.repair();
+            topic.commit(run.client);
+            demand("C-10", topic.state().lossEpoch() < 0, "no loss yet: " + topic);
+            run.scenario.runFor(30 * SECOND_NS);
+            run.bringBack();
+            demand("C-10", topic.check().equals(Set.of("a-1")) && topic.hasStray(), "one record is set aside");
+            demand("C-10", topic.state().lossFrom() == 1, "the offset of the loss: " + topic);
+        }
+    }
+
+    void shouldKeepTheTopicsAndPartitionsThatOnlyTheAbsentBrokerKnows() {
+        try (Absence run = new Absence()) {
+            RollbackTopic grown = run.create("grown", 1, 3);
+            run.backUp();
+            run.leaveThirdAlone();
+            run.scenario.await("added", run.client.addPartitions("grown", 2)::isDone);
+            RollbackTopic own = run.create("own", 1, 3);
+            RollbackTopic replaced = run.create("twice", 1, 3);
+            run.third.kill();
+            run.repair();
+            RollbackTopic namesake = run.create("twice", 2, 1, 2);
+            run.bringBack();
+            expectWhole(own);
+            own.commit(run.client);
+            demand("C-10", grown.entry().contains("\"partitions\":2"), "two partitions: " + grown.entry());
+            demand("C-10", namesake.check().isEmpty() && replaced.hasStray(), "the resumed topic keeps its name");
+        }
+    }
+
+    /** Broker 2 has no replica of the topic, and restarts after the deletion. */
+    void shouldKeepATopicDeletedWhenItsLastReplicaReturns() {
+        try (Absence run = new Absence()) {
+            run.backUp();
+            RollbackTopic topic = run.create("old", 1, 3);
+            run.third.kill();
+            run.scenario.await("deleted", run.client.deleteTopic("old")::isDone);
+            run.scenario.runFor(SECOND_NS);
+            run.leaveThirdAlone();
+            run.repair();
+            run.bringBack();
+            demand("C-10", !topic.exists() && !run.third.logs().contains("old-0"), "the topic stays deleted");
+        }
+    }
+
+    /** The deletion must not apply in the next repair either. */
+    void shouldNotDeleteAResumedTopicAtAReturn() {
+        try (Absence run = new Absence()) {
+            RollbackTopic resumed = run.create("resumed", 2, 3, 1, 2);
+            RollbackTopic held = run.create("held", 1, 3, 1);
+            run.backUp();
+            run.leaveThirdAlone();
+            run.scenario.await("deleted", run.client.deleteTopic("resumed")::isDone);
+            run.scenario.await("deleted", run.client.deleteTopic("held")::isDone);
+            run.scenario.cutFromCoordination(run.third);
+            run.repair();
+            run.bringBack();
+            demand("C-10", !held.exists(), "a topic that has not resumed is deleted");
+            run.backUp();
+            run.repair();
+            expectWhole(resumed);
+        }
+    }
+
+    void shouldLetAnOperatorElectAndKeepTheRecordsThatReturn() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = run.create("a", 1, 3, 1);
+            run.backUp();
+            run.leaveThirdAlone();
+            topic.commit(run.client);
+            run.third.kill();
+            run.repair();
+            run.scenario.await("elected", run.client.electUnclean("a")::isDone);
+            topic.commit(run.client);
+            run.bringBack();
+            demand("C-10", topic.check().equals(Set.of("a-1")) && topic.hasStray(), "one record is set aside");
+        }
+    }
+
+    private static void expectWhole(RollbackTopic topic) {
+        topic.check();
+        demand("C-10", topic.state().lossEpoch() < 0 && !topic.hasStray(), "no loss and no stray log: " + topic);
+    }
+
+    private static final class Absence implements AutoCloseable {
+        private final Scenario scenario = new Scenario(3, 3, 2);
+        private final RepairRules rules = scenario.cluster.oracle().repairs();
+        private final SimBroker third = scenario.cluster.broker(3);
+        private SteppedClient client = scenario.client.client();
+        private StoreBackup backup = StoreBackup.of(scenario.cluster);
+
+        private Absence() {
+            rules.isSplit = true;
+        }
+
+        SimBroker broker(int id) {
+            return scenario.cluster.broker(id);
+        }
+
+        RollbackTopic create(String name, int minIsr, Integer... replicas) {
+            RollbackTopic topic = new RollbackTopic(scenario, client, name, List.of(replicas), minIsr);
+            topic.commit(client);
+            scenario.runFor(SECOND_NS);
+            return topic;
+        }
+
+        /** The change after the backup gives every broker evidence. */
+        void backUp() {
+            backup = StoreBackup.of(scenario.cluster);
+            scenario.alter("retention.ms", Long.toString(1_000_000_000L + rules.repairs()));
+            scenario.runFor(SECOND_NS);
+        }
+
+        void leaveThirdAlone() {
+            broker(1).kill();
+            broker(2).kill();
+            scenario.runFor(5 * SECOND_NS);
+        }
+
+        void repair() {
+            int repairs = rules.repairs();
+            RestoreScenarios.restoreRunningCluster(scenario, backup);
+            Stream.of(broker(1), broker(2))
+                    .filter(broker -> !broker.isRunning())
+                    .forEach(scenario::start);
+            demand("L-20", scenario.cluster.await(15 * SECOND_NS, () -> rules.repairs() > repairs), "the repair ends");
+            scenario.runFor(SECOND_NS);
+            client = scenario.cluster.addClient().client();
+        }
+
+        void bringBack() {
+            int repairs = rules.repairs();
+            scenario.heal(third);
+            if (third.isRunning()) {
+                scenario.healCoordination(third);
+            } else {
+                scenario.start(third);
+            }
+            scenario.await("the comparison", () -> !rules.isAbsent(third));
+            scenario.runFor(8 * SECOND_NS);
+            demand("L-20", rules.repairs() == repairs, "a return needs no fence");
+        }
+
+        @Override
+        public void close() {
+            scenario.close();
+        }
+    }
+}
