@@ -80,6 +80,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         return state.view().image();
     }
 
+    /** Thread-safe. */
+    public List<Integer> silentInOutage() {
+        return state.view().silentInOutage();
+    }
+
     public LeaseHolder lease() {
         return state.lease();
     }

@@ -290,6 +290,7 @@ class BrokerHttpTest {
             assertEquals(503, http.get("/health").status());
             awaitBody(http, "/api/cluster", "\"stale\":true");
             awaitBody(http, "/metrics", "\ntidemark_broker_running 0\n");
+            awaitBody(http, "/metrics", "\ntidemark_broker_serving 0\n");
 
             cluster.store().faults().heal(cluster.clientOf(1));
             Cluster.await("a healthy broker", () -> http.get("/health").status() == 200);

@@ -112,7 +112,31 @@ final class CoordinationOutageTest {
             assertTrue(
                     broker.health().reason().contains("topics=[single]"),
                     broker.health().reason());
+            assertEquals(1, new Series(broker::metrics).value("broker.serving"));
         }
+
+        crashAndAwaitReports(3);
+    }
+
+    private void crashAndAwaitReports(int id) {
+        cluster.abort(id);
+        for (Broker broker : cluster.running()) {
+            Cluster.await(
+                    "the blocked topic",
+                    () -> broker.health().reason().contains("t], unreachable brokers=[" + id + "]"));
+            assertTrue(broker.health().isReady(), broker.health()::reason);
+        }
+    }
+
+    // Broker 2 asks only brokers 3 to 7 for their metadata.
+    @Test
+    @Tag("long")
+    void shouldReportACrashOnEveryBrokerOfALargeCluster() {
+        List.of(4, 5, 6, 7).forEach(cluster::start);
+        cluster.awaitSettled("t");
+        beginOutage();
+
+        crashAndAwaitReports(1);
     }
 
     // For all that brokers 1 and 2 know, broker 3 reaches the store and has been elected.

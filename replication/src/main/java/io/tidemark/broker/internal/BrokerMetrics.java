@@ -73,6 +73,8 @@ public final class BrokerMetrics {
         }
         ClusterImage image = image();
         snapshot.add(MetricName.BROKER_RUNNING, state.isRunning() ? 1 : 0);
+        boolean isServing = state.isRunning() || Probes.isContinuing(state, agents.conductor());
+        snapshot.add(MetricName.BROKER_SERVING, isServing ? 1 : 0);
         snapshot.add(MetricName.BROKER_RELEASE, 1, Release.CURRENT);
         snapshot.add(MetricName.CONTROLLER_ACTIVE, state.isRunning() && image.controllerBroker() == brokerId ? 1 : 0);
         snapshot.add(MetricName.CONTROLLER_EPOCH, image.controllerEpoch());

@@ -43,13 +43,12 @@ public final class Probes {
         if (running == null || !(own.isPassed() || state.get().isRunning())) {
             return own;
         }
-        UnwritableTopics topics = UnwritableTopics.of(
-                running.conductor().image(), running.conductor().lease().isLapsed(), running.continuesAll());
+        UnwritableTopics topics = UnwritableTopics.of(running.conductor(), running.continuesAll());
         return new Result(own.isPassed(), own.status(), own.reason() + topics.clause(), topics.names());
     }
 
     /** A broker without others can commit nothing during an outage. */
-    private static boolean isContinuing(BrokerState current, ConductorAgent conductor) {
+    static boolean isContinuing(BrokerState current, ConductorAgent conductor) {
         return current.status() == BrokerState.Status.FENCED
                 && conductor.lease().isLapsed()
                 && conductor.image().brokers().size() > 1;

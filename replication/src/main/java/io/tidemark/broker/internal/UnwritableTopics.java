@@ -1,5 +1,6 @@
 package io.tidemark.broker.internal;
 
+import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.context.LeaseRule;
@@ -7,7 +8,7 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * The topics that have a partition that rejects writes with acks ALL, according to a broker's metadata.
+ * The topics that have a partition that rejects writes with acks ALL, as far as one broker knows.
  *
  * @param names the first names in alphabetical order
  * @param clause the text to append to a probe's reason; empty if there is no such topic
@@ -15,11 +16,15 @@ import java.util.TreeSet;
 record UnwritableTopics(List<String> names, String clause) {
     private static final int NAMES_MAX = 10;
 
-    static UnwritableTopics of(ClusterImage image, boolean isOutage, boolean continuesAll) {
+    static UnwritableTopics of(ConductorAgent conductor, boolean continuesAll) {
+        ClusterImage image = conductor.image();
+        boolean isOutage = conductor.lease().isLapsed();
+        List<Integer> silent = conductor.silentInOutage();
         TreeSet<String> all = new TreeSet<>();
         image.forEachPartition((id, known) -> image.topic(id.topicId()).ifPresent(topic -> {
             PartitionState state = known.state();
             boolean needsLease = !LeaseRule.hasEnoughFollowers(state)
+                    || state.isr().stream().anyMatch(member -> silent.contains(member.broker()))
                     || (!continuesAll && topic.config().isUncleanElectionAllowed() && LeaseRule.lacksReplica(state));
             if (!state.hasMinIsr() || image.offlineReasons().containsKey(id) || (isOutage && needsLease)) {
                 all.add(topic.name());
@@ -30,7 +35,7 @@ record UnwritableTopics(List<String> names, String clause) {
                 ? "restore the connection to the coordination store"
                 : "start the missing brokers, or lower min.isr if the partition has a leader";
         String clause = "; topics reject writes because too few replicas are in sync: count=" + all.size() + ", topics="
-                + names + "; " + advice;
+                + names + (silent.isEmpty() ? "" : ", unreachable brokers=" + silent) + "; " + advice;
         return new UnwritableTopics(names, all.isEmpty() ? "" : clause);
     }
 }

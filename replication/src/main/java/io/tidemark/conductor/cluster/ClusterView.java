@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * This broker's cache of registrations, topics and partition states. Watches, the controller and local writes update it
  * in any order; an older state never replaces a newer one.
  *
- * <p><b>Threading:</b> owned by the conductor, but any thread may call {@link #image} and {@link #unheard()}.
+ * <p><b>Threading:</b> owned by the conductor, but any thread may call {@link #image}, {@link #unheard()} and {@link
+ * #silentInOutage()}.
  */
 public final class ClusterView {
     private final Map<Integer, PeerAddress> lastAddresses = new HashMap<>();
@@ -44,6 +45,7 @@ public final class ClusterView {
     private Set<Replica> suspected = Set.of();
     private Set<Replica> unreachable = Set.of();
     private volatile List<Replica> unheard = List.of();
+    private volatile List<Integer> silentInOutage = List.of();
     private volatile ClusterImage image =
             ClusterImage.empty("").toBuilder().loading(true).build();
 
@@ -134,6 +136,15 @@ public final class ClusterView {
 
     public void unheard(List<Replica> processes) {
         unheard = List.copyOf(processes);
+    }
+
+    /** Returns the brokers that are down, fenced or unreachable while this one serves without a lease. */
+    public List<Integer> silentInOutage() {
+        return silentInOutage;
+    }
+
+    public void silentInOutage(List<Integer> ids) {
+        silentInOutage = ids;
     }
 
     /** Returns the registered processes that do not reply to the heartbeats of two brokers. */

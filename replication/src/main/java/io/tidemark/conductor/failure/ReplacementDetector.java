@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 /**
  * Finds out whether the cluster continues without this broker while it has no lease (R10b). Its clients would get no
  * error that moves them to the new leaders. The broker asks others for their metadata, which cannot change in an outage
- * that affects them too. Conductor thread only.
+ * that affects them too. It also finds the silent ISR members, which block writes. Conductor thread only.
  */
 public final class ReplacementDetector {
     private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -34,6 +34,9 @@ public final class ReplacementDetector {
     private final long silenceMaxNs;
     private final Consumer<String> onReplaced;
     private final List<Peer> peers = new ArrayList<>();
+    /** The peers, and all other ISR members. Those only get a Hello. */
+    private final List<Peer> watched = new ArrayList<>();
+
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private long checkedNs;
@@ -47,7 +50,9 @@ public final class ReplacementDetector {
 
     public void tick(boolean servesWithoutLease, long nowNs) {
         if (!servesWithoutLease) {
-            peers.forEach(Peer::close);
+            watched.forEach(Peer::close);
+            watched.clear();
+            context.view().silentInOutage(List.of());
             peers.clear();
             checkedNs = nowNs;
         } else if (nowNs - checkedNs >= INTERVAL_NS) {
@@ -57,8 +62,14 @@ public final class ReplacementDetector {
             if (peers.isEmpty()) {
                 choosePeers();
             }
-            peers.forEach(peer -> peer.tick(elapsedNs));
-            if (2 * peers.stream().filter(peer -> peer.silentNs >= silenceMaxNs).count() > peers.size()) {
+            watched.forEach(peer -> peer.tick(elapsedNs));
+            List<Peer> silent = watched.stream()
+                    .filter(peer -> peer.silentNs >= silenceMaxNs)
+                    .toList();
+            context.view()
+                    .silentInOutage(
+                            silent.stream().map(link -> link.peer.broker()).toList());
+            if (2 * silent.stream().filter(peers::contains).count() > peers.size()) {
                 onReplaced.accept("it has no coordination session, and most other brokers are unreachable or fenced");
             }
         }
@@ -72,6 +83,16 @@ public final class ReplacementDetector {
                 .sorted(Comparator.comparingLong(broker -> Integer.toUnsignedLong(broker.broker() - self)))
                 .limit(PEERS_MAX)
                 .forEach(broker -> peers.add(new Peer(broker)));
+        watched.addAll(peers);
+        for (BrokerRegistration broker : context.view().latestRegistrations()) {
+            int id = broker.broker();
+            boolean isNew = id != self && watched.stream().noneMatch(link -> link.peer.broker() == id);
+            if (isNew
+                    && context.view().states().stream()
+                            .anyMatch(known -> known.state().isrIncarnation(id) >= 0)) {
+                watched.add(new Peer(broker));
+            }
+        }
     }
 
     /** Another broker, with at most one request in flight. */
@@ -121,7 +142,7 @@ public final class ReplacementDetector {
             } else if (hasMovedOn(reader.metadataReply(frame.buffer(), frame.headerIndex(), frame.headerLength()))) {
                 onReplaced.accept("it has no coordination session, but broker " + peer.broker() + " has one");
             }
-            mayAsk = true;
+            mayAsk = peers.contains(this);
             silentNs = 0;
         }
 

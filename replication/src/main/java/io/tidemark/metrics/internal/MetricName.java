@@ -64,6 +64,7 @@ public enum MetricName {
     FSYNC_LATENCY_SECONDS(HISTOGRAM, "Duration of the fsyncs that commits of fsynced topics wait for"),
 
     BROKER_RUNNING(GAUGE, "1 while the broker is registered and serves requests"),
+    BROKER_SERVING(GAUGE, "1 while the broker serves requests, also during a coordination outage"),
     BROKER_RELEASE(GAUGE, "Always 1; the label is the release of this broker", "version"),
     BROKERS_REGISTERED(GAUGE, "Registered brokers in the cluster"),
     BROKERS_BY_RELEASE(GAUGE, "Brokers in the cluster that run the release", "version"),
