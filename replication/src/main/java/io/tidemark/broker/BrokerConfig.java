@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.OutagePolicy;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.log.LogConfig;
@@ -311,8 +312,15 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.REPLICATION_THROTTLE_BYTES.get(values.byName);
     }
 
-    /** Returns the behaviour of leaders while the coordination service is unreachable. */
+    /**
+     * Returns whether leaders stop or continue while the coordination service is unreachable. The default, {@code
+     * CONTINUE_SAFE}, is reported as {@code CONTINUE_ACKS_ALL}, so do not copy the result to a builder.
+     */
     public OnCoordinationLoss onCoordinationLoss() {
+        return outagePolicy() == OutagePolicy.STOP ? OnCoordinationLoss.STOP : OnCoordinationLoss.CONTINUE_ACKS_ALL;
+    }
+
+    OutagePolicy outagePolicy() {
         return BrokerSetting.ON_COORDINATION_LOSS.get(values.byName);
     }
 
@@ -747,11 +755,11 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets the behaviour of leaders while the coordination service is unreachable. Default {@link
-         * OnCoordinationLoss#CONTINUE_ACKS_ALL}. Use the same value on all brokers. Key: {@code on.coordination.loss}.
+         * Sets the behaviour of leaders while the coordination service is unreachable. Either value replaces the
+         * default, {@code CONTINUE_SAFE}. Use the same value on all brokers. Key: {@code on.coordination.loss}.
          */
         public Builder onCoordinationLoss(OnCoordinationLoss value) {
-            return set(BrokerSetting.ON_COORDINATION_LOSS, value);
+            return set(BrokerSetting.ON_COORDINATION_LOSS, OutagePolicy.valueOf(value.name()));
         }
 
         /** Sets the default min ISR of new topics. 1 to 100; default 2. Key: {@code min.isr}. */

@@ -6,6 +6,7 @@ import io.tidemark.broker.internal.ClusterSampler;
 import io.tidemark.broker.internal.DiskCalls;
 import io.tidemark.broker.internal.DiskProbe;
 import io.tidemark.broker.internal.FlushAgent;
+import io.tidemark.broker.internal.OutagePolicy;
 import io.tidemark.broker.internal.Probes;
 import io.tidemark.broker.internal.ProtocolListener;
 import io.tidemark.broker.internal.ProtocolListenerProvider;
@@ -135,7 +136,7 @@ final class BrokerLifecycle {
                 coordination,
                 dependencies,
                 monitor,
-                config.isGiven(BrokerSetting.ON_COORDINATION_LOSS));
+                config.outagePolicy() == OutagePolicy.CONTINUE_ACKS_ALL);
         agents = created;
         embedded.attach(created);
         created.memory().addInbound(limits, MemoryDefaults.bytesPerConnection(config.security()));

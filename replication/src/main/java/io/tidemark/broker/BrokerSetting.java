@@ -6,6 +6,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 
+import io.tidemark.broker.internal.OutagePolicy;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.spi.TypedPath;
@@ -181,10 +182,10 @@ record BrokerSetting<T>(
     // at run time.
     static final BrokerSetting<Long> REPLICATION_THROTTLE_BYTES =
             limit("replicationThrottleBytes", "replication.throttle.bytes", 1);
-    // Key on.coordination.loss (Coordination): What leaders do while the coordination service is unreachable: `STOP` or
-    // `CONTINUE_ACKS_ALL`.
-    static final BrokerSetting<OnCoordinationLoss> ON_COORDINATION_LOSS =
-            choice("onCoordinationLoss", "on.coordination.loss", OnCoordinationLoss.CONTINUE_ACKS_ALL);
+    // Key on.coordination.loss (Coordination): What leaders do while the coordination service is unreachable: `STOP`,
+    // `CONTINUE_SAFE`, or `CONTINUE_ACKS_ALL`, which also serves requests that an unclean election could invalidate.
+    static final BrokerSetting<OutagePolicy> ON_COORDINATION_LOSS =
+            choice("onCoordinationLoss", "on.coordination.loss", OutagePolicy.CONTINUE_SAFE);
     // Key min.isr (New topics): Min ISR of new topics. The effective value is at most the replication factor.
     static final BrokerSetting<Integer> MIN_ISR = integer("minIsr", "min.isr", 2, 1, 100);
     // Key num.partitions (New topics): Partition count of new topics.

@@ -6,13 +6,13 @@ public enum OnCoordinationLoss {
     STOP,
 
     /**
-     * The default. Keeps serving reads, and writes with acks ALL for partitions that meet their min ISR and have at
+     * Keeps serving reads, and writes with acks ALL for partitions that meet their min ISR and have at
      * least two in-sync replicas. Acks NONE and LEADER are rejected. ISRs cannot change and there is no controller, so
      * the failure of an in-sync replica blocks its partitions. A broker stops if the cluster continues without it. All
      * brokers need this value, because followers must keep fetching too.
      *
-     * <p>Unless the value is set explicitly, appends that require a leader epoch wait. So do read barriers, conditional
-     * appends and topics with unclean elections while a replica is out of sync.
+     * <p>The default, {@code on.coordination.loss=CONTINUE_SAFE}, is stricter: appends that require a leader epoch
+     * wait. So do read barriers, conditional appends and topics with unclean elections while a replica is out of sync.
      */
     CONTINUE_ACKS_ALL
 }

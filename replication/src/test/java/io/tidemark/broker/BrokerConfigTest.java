@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.broker.internal.OutagePolicy;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.coordination.TlsConfig;
@@ -35,6 +36,19 @@ class BrokerConfigTest {
         assertEquals("127.0.0.1", config.host());
         assertEquals("127.0.0.1", config.advertisedHost());
         assertEquals(0, config.port());
+    }
+
+    @Test
+    void shouldGiveTheDefaultOutagePolicyItsOwnValue() {
+        Properties properties = everyKey();
+        assertEquals(
+                OutagePolicy.CONTINUE_ACKS_ALL, BrokerConfig.from(properties).outagePolicy());
+        properties.setProperty("on.coordination.loss", "continue_safe");
+        BrokerConfig written = BrokerConfig.from(properties);
+        properties.remove("on.coordination.loss");
+
+        assertEquals(BrokerConfig.from(properties), written);
+        assertEquals(OnCoordinationLoss.CONTINUE_ACKS_ALL, written.onCoordinationLoss());
     }
 
     @Test

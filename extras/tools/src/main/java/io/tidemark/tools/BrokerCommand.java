@@ -108,8 +108,8 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
     @Option(
             names = "--on-coordination-loss",
             paramLabel = "POLICY",
-            description = "How leaders behave while the coordination service is unreachable: CONTINUE_ACKS_ALL "
-                    + "(default) or STOP. Use the same value on all brokers.")
+            description = "How leaders behave while the coordination service is unreachable: CONTINUE_SAFE "
+                    + "(default), CONTINUE_ACKS_ALL or STOP. Use the same value on all brokers.")
     private @Nullable String onCoordinationLoss;
 
     @Option(

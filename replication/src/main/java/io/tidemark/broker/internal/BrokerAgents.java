@@ -96,14 +96,14 @@ public final class BrokerAgents {
             Coordination coordination,
             Dependencies dependencies,
             ConductorObserver monitor,
-            boolean isPolicyGiven) {
+            boolean continuesAll) {
         this.store = store;
         security = dependencies.security();
         stores = new StoreSwitch(config.brokerId(), config.coordination(), coordination, dependencies.storeOpener());
         this.coordination = new CountedCoordination(config.brokerId(), stores);
         ensemble = new EnsembleView(this.coordination, this.coordination::isConnected);
         boolean isContinuing = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
-        continuesAll = isContinuing && isPolicyGiven;
+        this.continuesAll = continuesAll;
         portOverride = config.advertisedPort();
         long producerBytes = MemoryShare.PRODUCERS.of(config.memoryBytes());
         ProducerMemory producers = new ProducerMemory(producerBytes, config.lanes());

@@ -73,10 +73,6 @@ class ReleasedApiTest {
                     .contains(key)) {
                 Properties others = (Properties) all.clone();
                 others.remove(key);
-                if (key.equals("on.coordination.loss")) {
-                    // The file's value has become the default.
-                    others.setProperty(key, "STOP");
-                }
                 assertNotEquals(config, BrokerConfig.from(others), "the key has no effect: key=" + key);
             }
         }
