@@ -68,7 +68,8 @@ public interface Client extends AutoCloseable {
      * </ul>
      *
      * @param target comma-separated {@code host:port} bootstrap addresses, of which one must be reachable; or the URI
-     *     of the coordination service, from which the addresses are read now and whenever no broker replies
+     *     of the coordination service, from which the addresses are read now and whenever no broker replies. If
+     *     the cluster has no registered broker, as during a repair, the call first waits up to the timeout for one
      * @param config the client configuration
      * @return the client, to be closed by the caller
      * @throws BrokersUnreachableException if no broker replies within {@link ClientConfig#connectTimeout()}

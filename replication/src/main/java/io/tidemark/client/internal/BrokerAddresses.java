@@ -4,6 +4,7 @@ import io.tidemark.client.BrokersUnreachableException;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
@@ -11,7 +12,10 @@ import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
+import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.Watch;
+import io.tidemark.coordination.WatchListener;
 import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.metadata.MetadataJson;
@@ -26,7 +30,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,7 +51,7 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
      * Parses a bootstrap list, or reads the registered brokers once from a coordination URI.
      *
      * @throws IllegalArgumentException if the target is malformed
-     * @throws BrokersUnreachableException if the service is unreachable or no broker is registered
+     * @throws BrokersUnreachableException if the service is unreachable or no broker registers in time
      */
     static BrokerAddresses of(String target, ClientConfig config) {
         final String plain = withoutProtocols(target, config.security().protocol());
@@ -98,7 +105,8 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
                     throw new BrokersUnreachableException(problem + "; give brokers as HOST:PORT (--brokers)");
                 });
             }
-            for (Entry entry : listing.get().entries()) {
+            final List<Entry> entries = listing.get().entries();
+            for (Entry entry : entries.isEmpty() ? awaitBrokers(coordination, timeout) : entries) {
                 final BrokerRegistration broker =
                         MetadataJson.decodeBroker(entry.key().toString(), entry.value());
                 addresses.add(new HostPort(broker.host(), broker.port()));
@@ -127,6 +135,35 @@ record BrokerAddresses(List<HostPort> addresses, String clusterId) {
             throw unreachable(uri, config, marker.map(StoreMarker::problem).orElse("no broker is registered"));
         }
         return known;
+    }
+
+    /** Also waits without a repair's marker, which goes before brokers register. A wrong path has no cluster id. */
+    private static List<Entry> awaitBrokers(Coordination coordination, Duration timeout)
+            throws ExecutionException, InterruptedException {
+        final Optional<Entry> clusterId = read(coordination, MetadataKeys.CLUSTER_ID);
+        if (!StoreMarker.of(clusterId).map(StoreMarker::isRepair).orElse(clusterId.isPresent())) {
+            return List.of();
+        }
+        final BlockingQueue<Entry> first = new ArrayBlockingQueue<>(1);
+        final Watch watch = coordination.watch(MetadataKeys.BROKER_IDS, new WatchListener() {
+            @Override
+            public void onSnapshot(Listing state) {
+                state.entries().forEach(first::offer);
+            }
+
+            @Override
+            public void onChanges(List<Change> changes, long revision) {
+                for (Change change : changes) {
+                    if (change instanceof Change.Put put) {
+                        first.offer(put.entry());
+                    }
+                }
+            }
+        });
+        try (watch) {
+            final Entry found = first.poll(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return found == null ? List.of() : List.of(found);
+        }
     }
 
     /**
