@@ -152,6 +152,12 @@ final class BrokerMonitor implements ConductorObserver {
     }
 
     @Override
+    public Optional<String> fenceReason() {
+        BrokerState current = state;
+        return current.status() == Status.FENCED ? Optional.of(current.reason()) : Optional.empty();
+    }
+
+    @Override
     public FirstFailure firstFailure() {
         return first;
     }

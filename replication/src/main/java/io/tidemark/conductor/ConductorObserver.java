@@ -1,6 +1,7 @@
 package io.tidemark.conductor;
 
 import io.tidemark.partition.PartitionId;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the events that determine the state a host sees. Called on any broker thread; must not block or throw. */
@@ -26,6 +27,11 @@ public interface ConductorObserver {
      * @param reason what it waits for, and what the operator can do
      */
     void waiting(String reason);
+
+    /** Returns the reason that the host sees while the broker is fenced. */
+    default Optional<String> fenceReason() {
+        return Optional.empty();
+    }
 
     /**
      * The broker has failed permanently. May be reported more than once.

@@ -15,9 +15,11 @@ import io.tidemark.partition.Replica;
 import io.tidemark.partition.Successors;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminReply;
+import io.tidemark.wire.AdminSettings;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -86,7 +88,14 @@ record RequestTargets(
 
     @Override
     public Map<String, Long> counters() {
-        return state.log().counters();
+        Map<String, Long> counters = new TreeMap<>(state.log().counters());
+        Consumer<String> report = problem -> counters.put(AdminSettings.PROBLEM_PREFIX + problem, 1L);
+        state.context()
+                .observer()
+                .fenceReason()
+                .ifPresent(reason -> report.accept("broker " + roles.brokerId() + " is fenced: " + reason));
+        controller.metadataProblems().forEach(report);
+        return counters;
     }
 
     @Override

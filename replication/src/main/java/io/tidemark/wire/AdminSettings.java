@@ -43,5 +43,8 @@ public final class AdminSettings {
     /** The only setting of a report that a creation was rejected, which creates nothing. Since schema version 2. */
     public static final String REJECTED = "rejected";
 
+    /** Starts a counter's name in a DescribeBroker reply. The rest is a problem for the health check. */
+    public static final String PROBLEM_PREFIX = "problem.";
+
     private AdminSettings() {}
 }

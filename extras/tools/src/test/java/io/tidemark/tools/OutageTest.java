@@ -2,12 +2,27 @@ package io.tidemark.tools;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.Admin;
+import io.tidemark.client.BrokersUnreachableException;
 import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
 import io.tidemark.coordination.Await;
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.Key;
+import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.Txn;
+import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.StoreMarker;
+import io.tidemark.partition.PartitionId;
 import io.tidemark.tools.system.Terminal;
 import io.tidemark.tools.system.Worker;
 import io.tidemark.watchdog.Sampled;
@@ -20,6 +35,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicReference;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.junit.jupiter.api.Tag;
@@ -96,6 +112,98 @@ class OutageTest {
             broker.close();
             server.shutdown();
         }
+    }
+
+    @Test
+    void shouldFailTheCheckWhileATopicIsHidden() {
+        BrokerConfig config = BrokerConfig.builder()
+                .brokerId(1)
+                .dataDirectory(root)
+                .coordination("local:memory")
+                .build();
+        try (Coordination store = Coordinations.open("local:memory", CoordinationConfig.defaults())) {
+            Key key;
+            try (Broker broker = Broker.start(config, store)) {
+                Admin admin = broker.client().admin();
+                admin.createTopic("t", 2, 1);
+                key = MetadataKeys.partitionState(
+                        "t", new PartitionId(admin.describeTopic("t").topicId(), 1));
+            }
+            byte[] intact = replace(store, key, new byte[] {'{'});
+            try (Broker broker = Broker.start(config, store)) {
+                assertTrue(awaitCheck(broker, 1, "no readable state: topic=t").contains(key.path()));
+                assertFalse(broker.client().admin().brokerCounters(1).toString().contains("topic=t"));
+
+                replace(store, key, intact);
+                awaitCheck(broker, 0, "topics=1");
+            }
+        }
+    }
+
+    @Test
+    void shouldDescribeARepairAndLetClientsWaitForIt() throws Exception {
+        ServerCnxnFactory server = startZooKeeper();
+        BrokerConfig second =
+                config(server).brokerId(2).dataDirectory(root.resolve("second")).build();
+        String uri = second.coordination();
+        try (Broker broker = Broker.start(config(server).build());
+                Coordination store = Coordinations.open(uri, CoordinationConfig.defaults());
+                Worker worker = Worker.named("connect")) {
+            try (Broker other = Broker.start(second)) {
+                other.client().admin().createTopic("t", 1, 2);
+            }
+            awaitCheck(broker, 1, "a broker is down: broker=2");
+            String clusterId = read(store, MetadataKeys.CLUSTER_ID).valueText();
+            replace(
+                    store,
+                    MetadataKeys.CLUSTER_ID,
+                    StoreMarker.ofRepair(clusterId, 1).encode());
+            Entry own = read(store, MetadataKeys.brokerId(1));
+            Await.value(
+                    store.commit(Txn.builder().delete(own.key(), own.version()).build()));
+
+            String described = awaitCheck(broker, 1, "the repair waits");
+            assertFalse(described.contains("a broker is down") || described.contains("no leader for"), described);
+            ClientConfig patient =
+                    ClientConfig.builder().connectTimeout(Duration.ofHours(1)).build();
+            var connecting = worker.prepare(() -> Client.connect(uri, patient));
+            connecting.start();
+            assertThrows(BrokersUnreachableException.class, () -> Client.connect(uri + "-typo", patient));
+            ClientConfig brief = ClientConfig.builder()
+                    .connectTimeout(Duration.ofMillis(300))
+                    .build();
+            assertThrows(BrokersUnreachableException.class, () -> Client.connect(uri, brief));
+
+            try (Broker other = Broker.start(second);
+                    Client client = connecting.await(Await.DEADLINE)) {
+                assertEquals(clusterId, client.admin().describeCluster().clusterId());
+                awaitCheck(other, 0, "topics=1");
+            }
+        } finally {
+            server.shutdown();
+        }
+    }
+
+    private static String awaitCheck(Broker broker, int exitCode, String text) {
+        AtomicReference<String> output = new AtomicReference<>("");
+        Await.until(() -> text + " in " + output, () -> {
+            CommandRun run = CommandRun.of("cluster", "describe", "--check", "--brokers=" + broker.address());
+            output.set(run.describe());
+            return run.exitCode() == exitCode && run.out().contains(text);
+        });
+        return output.get();
+    }
+
+    private static Entry read(Coordination store, Key key) {
+        return Await.value(store.get(key, ReadMode.LINEARIZABLE)).orElseThrow();
+    }
+
+    /** Returns the previous value. */
+    private static byte[] replace(Coordination store, Key key, byte[] value) {
+        Entry before = read(store, key);
+        Txn update = Txn.builder().update(key, value, before.version()).build();
+        assertTrue(Await.value(store.commit(update)).isCommitted());
+        return before.value();
     }
 
     private BrokerConfig.Builder config(ServerCnxnFactory server) {

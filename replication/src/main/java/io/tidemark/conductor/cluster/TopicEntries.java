@@ -1,6 +1,7 @@
 package io.tidemark.conductor.cluster;
 
 import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.Key;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
@@ -13,8 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Decodes the entries under {@code /brokers/topics}. A partition state is withheld until its topic is known and
@@ -34,6 +37,8 @@ public final class TopicEntries {
     /** Topics with a malformed value, whose partitions must not be treated as orphans. */
     private final Set<String> unreadable = new HashSet<>();
 
+    private final Map<Key, String> malformed = new TreeMap<>();
+
     public TopicEntries(Consumer<MetadataFormatException> onMalformed) {
         this.onMalformed = onMalformed;
     }
@@ -42,6 +47,16 @@ public final class TopicEntries {
         topics.clear();
         waiting.clear();
         unreadable.clear();
+        malformed.clear();
+    }
+
+    /** Describes each key whose current value is malformed. */
+    public Stream<String> problems() {
+        return malformed.values().stream();
+    }
+
+    public void deleted(Key key) {
+        malformed.remove(key);
     }
 
     /** Returns whether the topic was decoded successfully. */
@@ -59,12 +74,13 @@ public final class TopicEntries {
         List<Entry> states = new ArrayList<>();
         List<TopicState> found = new ArrayList<>();
         for (Entry entry : entries) {
+            malformed.remove(entry.key());
             Optional<String> name = MetadataKeys.topicOf(entry.key());
             if (name.isPresent() && MetadataJson.isNoTopic(entry.value())) {
                 unreadable.remove(name.get());
             } else if (name.isPresent()) {
                 unreadable.add(name.get());
-                decode(() -> {
+                decode(entry, () -> {
                     TopicState topic = MetadataJson.decodeTopic(entry.key().path(), entry.value());
                     unreadable.remove(name.get());
                     TopicState before = topics.get(topic.topicId());
@@ -91,7 +107,7 @@ public final class TopicEntries {
                 waiting.computeIfAbsent(id.get().topicId(), none -> new HashMap<>())
                         .put(id.get(), entry);
             } else {
-                decode(() -> receiver.partition(partition(topic, id.get(), entry)));
+                decode(entry, () -> receiver.partition(partition(topic, id.get(), entry)));
             }
         }
     }
@@ -105,7 +121,7 @@ public final class TopicEntries {
         for (PartitionId id : due) {
             Entry entry = kept.remove(id);
             if (entry != null) {
-                decode(() -> receiver.partition(partition(topic, id, entry)));
+                decode(entry, () -> receiver.partition(partition(topic, id, entry)));
             }
         }
         if (kept.isEmpty()) {
@@ -130,10 +146,11 @@ public final class TopicEntries {
                 .isPresent();
     }
 
-    private void decode(Runnable action) {
+    private void decode(Entry entry, Runnable action) {
         try {
             action.run();
         } catch (MetadataFormatException broken) {
+            malformed.put(entry.key(), "the coordination store has a malformed value: " + broken.getMessage());
             onMalformed.accept(broken);
         }
     }

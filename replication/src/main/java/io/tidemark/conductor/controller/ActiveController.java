@@ -26,6 +26,7 @@ import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Version;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
+import io.tidemark.image.ClusterImage;
 import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
@@ -40,13 +41,16 @@ import io.tidemark.transport.Transport;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +68,8 @@ final class ActiveController
                 AdminInboxes.Context {
     private static final long RETRY_MIN_NS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long RETRY_MAX_NS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final int PROBLEMS_MAX = 10;
 
     private final int brokerId;
     private final long incarnation;
@@ -276,12 +282,26 @@ final class ActiveController
             return;
         }
         List<Entry> put = new ArrayList<>();
+        Set<Key> deleted = new HashSet<>();
         for (Change change : changes) {
             if (change instanceof Change.Put written) {
                 put.add(written.entry());
+                deleted.remove(written.entry().key());
+            } else if (change instanceof Change.Deleted gone) {
+                deleted.add(gone.key());
             }
         }
         entries.read(put, this);
+        deleted.forEach(entries::deleted);
+    }
+
+    /** Only the controller watches all topics, so only it sees at once that a value is damaged or repaired. */
+    Stream<String> metadataProblems() {
+        ClusterImage image = view.image();
+        Stream<String> hidden = image.topics().stream()
+                .filter(topic -> image.completePartitions(topic) == 0)
+                .map(topic -> "a topic is hidden, because a partition has no readable state: topic=" + topic.name());
+        return Stream.concat(entries.problems(), hidden).limit(PROBLEMS_MAX);
     }
 
     @Override

@@ -20,6 +20,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -155,6 +156,11 @@ public final class ControllerDriver {
             return tried + 1;
         }
         return tried;
+    }
+
+    /** Describes damaged topics in the store, if this broker is the controller. */
+    public Stream<String> metadataProblems() {
+        return active == null ? Stream.empty() : active.metadataProblems();
     }
 
     public boolean isBusy() {

@@ -395,6 +395,16 @@ class ControllerDriverTest {
 
         assertEquals(1, node.broken.size());
         assertTrue(String.valueOf(node.broken.get(0).getMessage()).contains("/brokers/topics/other/topic"));
+        assertEquals(1, node.driver.metadataProblems().count());
+
+        cluster.delete(MetadataKeys.topic("other"));
+        cluster.await(
+                "no problem", () -> node.driver.metadataProblems().findAny().isEmpty());
+        for (int count = 1; count <= 11; count++) {
+            cluster.put(MetadataKeys.topic("other" + count), "{");
+            cluster.settle();
+            assertEquals(Math.min(count, 10), node.driver.metadataProblems().count());
+        }
     }
 
     private UUID topicId(String name) {

@@ -1,17 +1,22 @@
 package io.tidemark.tools.admin;
 
 import io.tidemark.client.Admin;
-import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.Client;
 import io.tidemark.client.DrainState;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.client.internal.admin.ClusterHealth;
 import io.tidemark.client.internal.admin.ClusterReport;
+import io.tidemark.client.internal.admin.DescribeBrokerCall.Reply;
+import io.tidemark.metadata.Release;
 import io.tidemark.tools.cli.ClientCommand;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -35,10 +40,11 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
         try (Client client = cluster.connect(REPLY_TIMEOUT)) {
             Admin admin = client.admin();
             ClusterReport report = ClusterReport.of(admin.describeCluster(), ClusterReport.allTopics(admin));
-            Map<Integer, Map<String, Long>> counters = counters(admin, report);
-            EnsembleReport ensemble = EnsembleReport.ask(admin, counters.keySet(), err());
-            ClusterHealth health = ClusterHealth.of(report, counters, ensemble.members());
-            ReleaseReport releases = ReleaseReport.ask(admin, report.brokers(), counters.keySet(), err());
+            Map<Integer, Reply> replies = askBrokers((ClientAdmin) admin, report);
+            EnsembleReport ensemble = EnsembleReport.of(each(replies, Reply::ensemble));
+            ClusterHealth health = ClusterHealth.of(report, each(replies, Reply::counters), ensemble.members());
+            ReleaseReport releases = new ReleaseReport(
+                    report.brokers(), each(replies, reply -> reply.release().orElse(Release.EARLIER)));
             Map<Integer, DrainState> drained = drained(admin, report, health);
             if (json) {
                 ClusterPrinter.json(out(), report, health, releases, drained);
@@ -56,7 +62,8 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
     /** Only the controller knows them. */
     private Map<Integer, DrainState> drained(Admin admin, ClusterReport report, ClusterHealth health) {
         try {
-            return report.cluster().controller() >= 0 && health.coordination().equals("available")
+            return report.shares().containsKey(report.cluster().controller())
+                            && health.coordination().equals("available")
                     ? admin.drainedBrokers()
                     : Map.of();
         } catch (TidemarkException e) {
@@ -65,15 +72,23 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
         }
     }
 
-    private Map<Integer, Map<String, Long>> counters(Admin admin, ClusterReport report) {
-        Map<Integer, Map<String, Long>> counters = new HashMap<>();
-        for (BrokerDescription broker : report.cluster().brokers()) {
+    private Map<Integer, Reply> askBrokers(ClientAdmin admin, ClusterReport report) {
+        Set<Integer> brokers = new TreeSet<>(report.shares().keySet());
+        brokers.addAll(admin.connectedBrokers());
+        Map<Integer, Reply> replies = new TreeMap<>();
+        for (int broker : brokers) {
             try {
-                counters.put(broker.id(), admin.brokerCounters(broker.id()));
+                replies.put(broker, admin.describeBroker(broker));
             } catch (TidemarkException e) {
                 err().println(e.getMessage());
             }
         }
-        return counters;
+        return replies;
+    }
+
+    private static <T> Map<Integer, T> each(Map<Integer, Reply> replies, Function<Reply, T> part) {
+        Map<Integer, T> parts = new TreeMap<>();
+        replies.forEach((broker, reply) -> parts.put(broker, part.apply(reply)));
+        return parts;
     }
 }

@@ -1,18 +1,14 @@
 package io.tidemark.tools.admin;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.tidemark.client.Admin;
-import io.tidemark.client.TidemarkException;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.EnsembleMember.State;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * The members of an embedded ZooKeeper in {@code cluster describe}.
@@ -21,18 +17,6 @@ import java.util.TreeMap;
  */
 record EnsembleReport(List<EnsembleMember> members) {
     private static final String ROW = "%6s  %-24s %s%n";
-
-    static EnsembleReport ask(Admin admin, Collection<Integer> brokers, PrintStream err) {
-        Map<Integer, List<EnsembleMember>> views = new TreeMap<>();
-        for (int broker : brokers) {
-            try {
-                views.put(broker, admin.ensembleMembers(broker));
-            } catch (TidemarkException e) {
-                err.println(e.getMessage());
-            }
-        }
-        return of(views);
-    }
 
     /** Takes the view of the broker that runs the leader. Without one, a member's own broker knows its state best. */
     static EnsembleReport of(Map<Integer, List<EnsembleMember>> views) {

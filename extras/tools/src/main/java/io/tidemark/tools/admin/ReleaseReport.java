@@ -1,15 +1,11 @@
 package io.tidemark.tools.admin;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.tidemark.client.Admin;
-import io.tidemark.client.TidemarkException;
 import io.tidemark.metadata.Release;
 import io.tidemark.tools.cli.JsonText;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
-import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -22,18 +18,6 @@ import java.util.TreeMap;
  * @param replies the release of each broker that replied
  */
 record ReleaseReport(SortedSet<Integer> brokers, Map<Integer, String> replies) {
-    static ReleaseReport ask(Admin admin, SortedSet<Integer> brokers, Collection<Integer> reachable, PrintStream err) {
-        Map<Integer, String> replies = new HashMap<>();
-        for (int broker : reachable) {
-            try {
-                replies.put(broker, admin.brokerRelease(broker).orElse(Release.EARLIER));
-            } catch (TidemarkException e) {
-                err.println(e.getMessage());
-            }
-        }
-        return new ReleaseReport(brokers, replies);
-    }
-
     String of(int broker) {
         return replies.getOrDefault(broker, Release.UNKNOWN);
     }

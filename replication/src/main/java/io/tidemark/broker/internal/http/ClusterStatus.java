@@ -129,7 +129,10 @@ final class ClusterStatus {
                     broker.lanes()));
             sample.counters().getOrDefault(id, Optional.of(Map.of())).ifPresent(values -> counters.put(id, values));
         });
-        counters.put(self.brokerId, self.counters);
+        // Only the sample has the problems that this broker reports as the controller.
+        Map<String, Long> own = new TreeMap<>(counters.getOrDefault(self.brokerId, Map.of()));
+        own.putAll(self.counters);
+        counters.put(self.brokerId, own);
         var cluster =
                 new ClusterDescription(image.clusterId(), image.controllerBroker(), image.controllerEpoch(), live);
         Map<String, List<PartitionDescription>> byTopic = partitions.stream()

@@ -33,12 +33,14 @@ import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -433,23 +435,30 @@ public final class ClientAdmin implements Admin {
     }
 
     Map<String, Long> brokerCounters(int brokerId, long timeoutNs) {
-        return context.agent()
-                .ask(new DescribeBrokerCall(brokerId, context.metadata(), Deadlines.after(nowNs(), timeoutNs)))
-                .counters();
+        final var call = new DescribeBrokerCall(brokerId, context.metadata(), Deadlines.after(nowNs(), timeoutNs));
+        final Map<String, Long> counters =
+                new TreeMap<>(context.agent().ask(call).counters());
+        counters.keySet().removeIf(name -> name.startsWith(AdminSettings.PROBLEM_PREFIX));
+        return Collections.unmodifiableMap(counters);
+    }
+
+    public DescribeBrokerCall.Reply describeBroker(int brokerId) {
+        return context.agent().ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()));
+    }
+
+    /** Includes bootstrap brokers that are not registered. */
+    public Set<Integer> connectedBrokers() {
+        return context.agent().inspect(context.connections()::connectedBrokers).keySet();
     }
 
     @Override
     public Optional<String> brokerRelease(int brokerId) {
-        return context.agent()
-                .ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()))
-                .release();
+        return describeBroker(brokerId).release();
     }
 
     @Override
     public List<EnsembleMember> ensembleMembers(int brokerId) {
-        return context.agent()
-                .ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()))
-                .ensemble();
+        return describeBroker(brokerId).ensemble();
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.tidemark.client.internal.admin;
 
 import io.tidemark.client.BrokerDescription;
 import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.wire.AdminSettings;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,6 +26,10 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
     public static ClusterHealth of(
             ClusterReport report, Map<Integer, Map<String, Long>> counters, List<EnsembleMember> ensemble) {
         List<String> problems = new ArrayList<>();
+        counters.values().stream()
+                .flatMap(values -> values.keySet().stream())
+                .filter(name -> name.startsWith(AdminSettings.PROBLEM_PREFIX))
+                .forEach(name -> problems.add(name.substring(AdminSettings.PROBLEM_PREFIX.length())));
         for (EnsembleMember member : ensemble) {
             if (member.state().isMissing()) {
                 problems.add("a member of the embedded ZooKeeper is "
@@ -56,14 +61,29 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
                 }
             }
         }
+        // A broker that replies without a registration shows that others may run without one too, as in a repair.
+        String absence = report.shares().keySet().containsAll(counters.keySet()) ? "down" : "not registered";
         report.brokers().stream()
                 .filter(id -> !report.shares().containsKey(id))
-                .forEach(id -> problems.add("a broker is down: broker=" + id));
+                .forEach(id -> problems.add("a broker is " + absence + ": broker=" + id));
         addDisagreement("retention.ms", counters, problems);
         addDisagreement("retention.bytes", counters, problems);
         if (!report.shares().containsKey(report.cluster().controller())) {
             problems.add("there is no controller");
         }
+        addPartitions(report, problems);
+        if (disconnected.isEmpty()) {
+            return new ClusterHealth(connected.isEmpty() ? "unknown" : "available", List.copyOf(problems), ensemble);
+        }
+        problems.add(
+                0,
+                "no connection to the coordination service: brokers="
+                        + disconnected.stream().map(String::valueOf).collect(Collectors.joining(","))
+                        + "; the state shown may be stale");
+        return new ClusterHealth(connected.isEmpty() ? "unavailable" : "degraded", List.copyOf(problems), ensemble);
+    }
+
+    private static void addPartitions(ClusterReport report, List<String> problems) {
         report.troubled().forEach((concern, places) -> {
             if (concern != ClusterReport.Concern.REASSIGNING && !places.isEmpty()) {
                 problems.add("partitions need attention: " + concern.text() + "=" + places.size());
@@ -78,16 +98,10 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
             problems.add("topics reject writes with acks ALL: " + firstOf(unwritable)
                     + "; start the missing brokers, or lower min.isr");
         }
-        problems.addAll(offlineLines(report.troubled().getOrDefault(ClusterReport.Concern.OFFLINE, List.of())));
-        if (disconnected.isEmpty()) {
-            return new ClusterHealth(connected.isEmpty() ? "unknown" : "available", List.copyOf(problems), ensemble);
+        // Without any registration, each reason would advise to start brokers, also those that have just replied.
+        if (!report.shares().isEmpty()) {
+            problems.addAll(offlineLines(report.troubled().getOrDefault(ClusterReport.Concern.OFFLINE, List.of())));
         }
-        problems.add(
-                0,
-                "no connection to the coordination service: brokers="
-                        + disconnected.stream().map(String::valueOf).collect(Collectors.joining(","))
-                        + "; the state shown may be stale");
-        return new ClusterHealth(connected.isEmpty() ? "unavailable" : "degraded", List.copyOf(problems), ensemble);
     }
 
     /** Brokers up to release 0.6 do not report their defaults. */

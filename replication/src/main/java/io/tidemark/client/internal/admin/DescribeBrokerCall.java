@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Asks one broker for its counters, its release and its view of the embedded ensemble. */
 public final class DescribeBrokerCall extends Call<DescribeBrokerCall.Reply> {
-    /** The content of a reply. */
+    /** The content of a reply. The counters include those that carry the broker's problems. */
     public record Reply(Map<String, Long> counters, Optional<String> release, List<EnsembleMember> ensemble) {}
 
     private final int broker;
@@ -39,7 +39,9 @@ public final class DescribeBrokerCall extends Call<DescribeBrokerCall.Reply> {
 
     @Override
     protected @Nullable BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs) {
-        final HostPort address = view.address(broker);
+        final HostPort registered = view.address(broker);
+        final HostPort address =
+                registered != null ? registered : connections.connectedBrokers().get(broker);
         if (address == null) {
             retry(ErrorCode.REQUEST_TIMED_OUT, "no live broker has this id: broker=" + broker);
             metadata.refresh();

@@ -169,6 +169,10 @@ public final class BrokerConnection implements ConnectionHandler {
         return pauseNs > PAUSE_MIN_NS;
     }
 
+    int peerId() {
+        return peer.id;
+    }
+
     /** Returns the peer's schema version, which is known after the handshake. */
     public int peerVersion() {
         return peer.version;

@@ -74,6 +74,15 @@ public final class BrokerConnections {
         return -1;
     }
 
+    /** Returns the address of each broker that has a ready connection, even if it is not registered. */
+    public Map<Integer, HostPort> connectedBrokers() {
+        final Map<Integer, HostPort> brokers = new LinkedHashMap<>();
+        connections.values().stream()
+                .filter(BrokerConnection::isReady)
+                .forEach(ready -> brokers.put(ready.peerId(), ready.address()));
+        return brokers;
+    }
+
     public ClusterBinding cluster() {
         return cluster;
     }

@@ -55,7 +55,7 @@ public final class ClusterBinding {
     @Nullable
     String check(HostPort address, String brokerClusterId) {
         if (brokerClusterId.isEmpty()) {
-            return "the broker has not joined a cluster yet, and its health or log says why";
+            return "the broker has not joined a cluster yet; its health or log says whether it waits for a repair";
         }
         bind(brokerClusterId);
         if (brokerClusterId.equals(clusterId)) {
