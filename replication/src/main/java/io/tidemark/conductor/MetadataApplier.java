@@ -151,7 +151,7 @@ final class MetadataApplier {
                     configured(partition.topic());
                 }
             }
-            disk.topicsSeen(List.of(), view.topics());
+            forgetMissedDeletions();
             strays.compare(Set.copyOf(deleted));
         });
     }
@@ -164,9 +164,15 @@ final class MetadataApplier {
         CompletableFuture<Boolean> reloaded = new CompletableFuture<>();
         reader.read((states, deleted) -> {
             view.replace(states);
+            forgetMissedDeletions();
             reloaded.complete(true);
         });
         return reloaded;
+    }
+
+    /** The next repair would otherwise delete a topic that is in use again. */
+    private void forgetMissedDeletions() {
+        disk.topicsSeen(List.of(), view.topics());
     }
 
     void readAgain() {

@@ -218,6 +218,9 @@ final class RoleDriver {
             onChange.run();
         }
         slot.partition = partition;
+        if (partition.state().isReplica(brokerId)) {
+            slot.wasHeld = partition.state().repair().isHeld();
+        }
         if (self.isNone()) {
             return;
         }
@@ -521,10 +524,15 @@ final class RoleDriver {
 
     private void delete(Slot slot) {
         TopicPartition name = slot.topicPartition();
-        calls.then(logs.delete(name, slot.partition.id().topicId()), existed -> left(name), failure -> {
-            failures.deleteFailed(name, failure);
-            left(name);
-        });
+        UUID topicId = slot.partition.id().topicId();
+        boolean isKept = slot.wasHeld && !slot.partition.state().isReplica(brokerId);
+        calls.then(
+                isKept ? logs.quarantine(name, topicId, false) : logs.delete(name, topicId),
+                existed -> left(name),
+                failure -> {
+                    failures.deleteFailed(name, failure);
+                    left(name);
+                });
     }
 
     private void left(TopicPartition name) {
@@ -585,6 +593,9 @@ final class RoleDriver {
         private boolean staysOffline;
         /** Whether the cluster has stopped relying on the log since it was last open. */
         private boolean isWithdrawn;
+
+        /** Whether its last state as a replica was held (R40). Other replicas have then not copied this log. */
+        private boolean wasHeld;
 
         private long copiedEnd;
         private boolean isCorrupt;

@@ -151,6 +151,7 @@ final class StoreRepair {
         private Optional<Entry> seen = Optional.empty();
 
         private long seenNs;
+        private long writerWaitNs = 2 * REPORT_WAIT_NS;
         private @Nullable Plan plan;
         private boolean mayAmend = true;
 
@@ -178,8 +179,8 @@ final class StoreRepair {
         private void failed(Throwable failure) {
             isInFlight = false;
             Throwable cause = MoveFailure.origin(failure);
-            // Anything else is a conflict with another broker's step.
-            if (!(cause instanceof MoveFailure)) {
+            // In the first seconds, a MoveFailure is a conflict with another broker's step.
+            if (!(cause instanceof MoveFailure) || nowNs - sinceNs >= 2 * REPORT_WAIT_NS) {
                 hasOwnRound &= !(cause instanceof CoordinationException);
                 // A new repair replaces a corrupt inventory.
                 mayAmend &= !(cause instanceof MetadataFormatException);
@@ -308,8 +309,11 @@ final class StoreRepair {
                         + ", and continues without them in a few seconds");
             } else if (writer != brokerId) {
                 waitFor("broker " + writer + " to write the result");
-                // If that broker has stopped, it is absent from the next round.
-                hasOwnRound = nowNs - seenNs < 2 * REPORT_WAIT_NS;
+                if (nowNs - seenNs >= writerWaitNs) {
+                    // A writer that has stopped is absent from the next round, and a slow one gets more time.
+                    hasOwnRound = false;
+                    writerWaitNs *= 2;
+                }
             } else {
                 return round.commit(result, progress -> {}).thenRun(() -> logWritten(result));
             }

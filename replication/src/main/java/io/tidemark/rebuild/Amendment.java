@@ -72,6 +72,9 @@ final class Amendment {
                 adopt(survey, nowMs);
             }
         }
+        if (returning == OPERATOR && partitions.isEmpty()) {
+            warnings.add("no partition waits for a decision, so nothing is changed");
+        }
         return new Plan(
                 changes,
                 partitions,
@@ -107,7 +110,22 @@ final class Amendment {
             survey.forEachLog((broker, log) -> quarantine(returning, log.id()));
             warnings.add("a topic has been deleted, or another one has taken its name, so broker " + returning
                     + " keeps its logs in directories whose names end with -stray: " + survey);
+            current.topics().values().stream()
+                    .filter(other -> other.name().equals(survey.name()) && brokers.areLate(survey.brokers()))
+                    .forEach(other -> declareReplaced(survey, other));
         }
+    }
+
+    /** The clients of the name now read the other topic, so it carries the loss. */
+    private void declareReplaced(TopicSurvey survey, TopicState other) {
+        survey.forEachLog((broker, log) -> {
+            PartitionId id = new PartitionId(other.topicId(), log.id().partition() % other.partitions());
+            current.state(id)
+                    .filter(state -> broker == returning
+                            && log.endOffset() > 0
+                            && !state.repair().isHeld())
+                    .ifPresent(state -> declareLoss(id, state, log, 0));
+        });
     }
 
     private void amend(TopicSurvey survey, TopicState topic) {
@@ -128,7 +146,7 @@ final class Amendment {
     private void amendPartitions(TopicSurvey survey, TopicState topic, int existing) {
         for (int number = 0; number < topic.partitions(); number++) {
             PartitionId id = new PartitionId(topic.topicId(), number);
-            Map<Integer, LogSummary> logs = new TreeMap<>(survey.logsOf(number));
+            Map<Integer, LogSummary> logs = survey.logsOf(number);
             PartitionState state = number < existing ? current.state(id).orElse(null) : null;
             if (state == null) {
                 boolean isUnwritten = !stored.containsKey(MetadataKeys.partitionState(topic.name(), id));
@@ -136,9 +154,7 @@ final class Amendment {
                     decide(topic, id, logs, Optional.empty());
                 }
             } else if (state.repair().isHeld() || (state.isr().isEmpty() && logs.containsKey(returning))) {
-                logs.keySet()
-                        .removeIf(broker -> lostBrokers.contains(broker)
-                                || state.repair().failed().contains(broker));
+
                 decide(topic, id, logs, Optional.of(state));
             } else if (logs.containsKey(returning) && state.entryOf(returning) <= Replica.LOST) {
                 compare(topic, logs, state);
@@ -149,8 +165,12 @@ final class Amendment {
     /** Plans a partition that has had no leader since the repair. */
     private void decide(
             TopicState topic, PartitionId id, Map<Integer, LogSummary> logs, Optional<PartitionState> state) {
+        Map<Integer, LogSummary> usable = new TreeMap<>(logs);
+        usable.keySet().removeAll(lostBrokers);
+        state.ifPresent(held -> held.repair().failed().forEach(usable::remove));
         long controllerEpoch = current.counter(MetadataKeys.CONTROLLER_EPOCH);
-        PartitionRebuild partition = new PartitionRebuild(topic, id.partition(), logs, state, brokers, controllerEpoch);
+        PartitionRebuild partition =
+                new PartitionRebuild(topic, id.partition(), usable, state, brokers, controllerEpoch);
         String name = topic.name() + "-" + id.partition();
         Key key = MetadataKeys.partitionState(topic.name(), id);
         if (partition.risks().isEmpty() || (returning == OPERATOR && lostBrokers.containsAll(partition.absent()))) {
@@ -158,10 +178,13 @@ final class Amendment {
             changes.put(key, MetadataJson.encode(resumed));
             partitions.add(partition.describe(resumed));
             partition.risks().forEach(risk -> risks.add(name + ": " + risk));
-            for (int broker : partition.diverged()) {
-                quarantine(broker, id);
-                warnings.add(RebuildPlanner.divergence(name, broker));
-            }
+            logs.forEach((broker, log) -> {
+                boolean isUncompared = !usable.containsKey(broker) && !usable.isEmpty() && log.endOffset() > 0;
+                if (isUncompared || partition.diverged().contains(broker)) {
+                    quarantine(broker, id);
+                    warnings.add(RebuildPlanner.divergence(name, broker));
+                }
+            });
         } else if (returning == OPERATOR) {
             partition.absent().stream()
                     .filter(broker -> !lostBrokers.contains(broker))
@@ -177,15 +200,18 @@ final class Amendment {
         LogSummary own = Objects.requireNonNull(logs.get(returning));
         // Release 0.6 drops the source from a state.
         LogSummary source = Optional.ofNullable(logs.get(state.repair().source()))
-                .or(() -> logs.values().stream().filter(log -> log != own).max(Comparator.comparing(LogSummary::end)))
+                .or(() -> logs.entrySet().stream()
+                        .filter(log -> !brokers.areLate(Set.of(log.getKey())))
+                        .map(Map.Entry::getValue)
+                        .max(Comparator.comparing(LogSummary::end)))
                 .orElse(new LogSummary(topic.name(), own.id(), List.of(), 0, 0, "", Optional.empty(), List.of()));
         // Only this broker may know of a lower min ISR, or of other replicas.
         ReplicaMetadata known = own.saved().orElse(new ReplicaMetadata(topic, state));
         List<Integer> replicas = known.state().assignment();
         long unknown = replicas.stream()
                 .filter(broker -> broker != returning)
-                .filter(broker ->
-                        !logs.containsKey(broker) || BrokerSurvey.mayLackRecords(brokers.condition(broker), topic))
+                .filter(broker -> (!logs.containsKey(broker) && state.isReplica(broker))
+                        || BrokerSurvey.mayLackRecords(brokers.condition(broker), topic))
                 .count();
         long copiesMin = Math.min(known.topic().minIsr(), replicas.size()) - unknown;
         LogChoice choice = new LogChoice(logs, Optional.of(state), broker -> broker == returning, copiesMin, true);
@@ -199,13 +225,21 @@ final class Amendment {
         String name = topic.name() + "-" + own.id().partition();
         quarantine(returning, own.id());
         warnings.add(RebuildPlanner.divergence(name, returning));
-        if (tail.mayBeAcknowledged() && !tail.isGivenUp()) {
-            int epoch = Math.max(state.leaderEpoch(), own.end().lastEpoch()) + 1;
-            PartitionState declared = state.withLoss(new RecordLoss(epoch, tail.from()));
-            changes.put(MetadataKeys.partitionState(topic.name(), own.id()), MetadataJson.encode(declared));
-            warnings.add(name + ": records that may have been acknowledged are lost: lostFrom=" + tail.from()
-                    + ", records=" + tail.records());
+        if (tail.mayBeAcknowledged()) {
+            declareLoss(own.id(), state, own, tail.from());
         }
+    }
+
+    /** Writes nothing if the state's loss covers the records already. */
+    private void declareLoss(PartitionId id, PartitionState state, LogSummary given, long from) {
+        int lastEpoch = given.end().lastEpoch();
+        if (state.loss().leaderEpoch() <= lastEpoch || from < state.loss().fromOffset()) {
+            RecordLoss loss = new RecordLoss(Math.max(state.leaderEpoch(), lastEpoch) + 1, from);
+            changes.put(MetadataKeys.partitionState(given.topic(), id), MetadataJson.encode(state.withLoss(loss)));
+        }
+        warnings.add(given.topic() + "-" + given.id().partition()
+                + ": records that may have been acknowledged are lost: lostFrom=" + from + ", records="
+                + (given.endOffset() - from));
     }
 
     private void quarantine(int broker, PartitionId id) {

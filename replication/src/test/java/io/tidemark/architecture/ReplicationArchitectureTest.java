@@ -335,7 +335,7 @@ class ReplicationArchitectureTest {
                 Limit.PACKAGE_SIZE.exempt("conductor", 41, "a split would make the hidden state of replicas public"),
                 Limit.PACKAGE_SIZE.exempt("controller", 39, "one state machine with its requests and results"),
                 Limit.PACKAGE_SIZE.exempt("fetch", 36, "all three paths share the hidden state of a partition"),
-                Limit.PACKAGE_SIZE.exempt("partition", 31, "one state machine for each role, with their tables"),
+                Limit.PACKAGE_SIZE.exempt("partition", 32, "one state machine for each role, with their tables"),
                 Limit.PACKAGE_SIZE.exempt("transport", 53, "most classes are hidden parts of one Netty connection"),
                 Limit.PACKAGE_SIZE.exempt("wire.sbe", 77, "generated from one schema"));
     }

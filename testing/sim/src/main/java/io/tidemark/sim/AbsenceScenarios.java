@@ -108,6 +108,7 @@ final class AbsenceScenarios {
             own.commit(run.client);
             demand("C-10", grown.entry().contains("\"partitions\":2"), "two partitions: " + grown.entry());
             demand("C-10", namesake.check().isEmpty() && replaced.hasStray(), "the resumed topic keeps its name");
+            demand("C-10", namesake.state().lossFrom() == 0, "it declares the loss: " + namesake);
         }
     }
 

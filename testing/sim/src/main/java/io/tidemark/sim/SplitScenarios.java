@@ -35,6 +35,15 @@ final class SplitScenarios {
         }
     }
 
+    void shouldQuarantineAReportedLogThatTheOperatorGivesUp() {
+        try (Scenario scenario = new Scenario(2, 2, 1)) {
+            SimBroker alone = split(scenario, Acks.ALL);
+            scenario.runFor(5 * SECOND_NS);
+            RestoreFaults.decide(scenario.cluster, Set.of(alone.id));
+            expectFirstSide(scenario);
+        }
+    }
+
     /** Below min ISR, the second side commits nothing. */
     void shouldPreferCommittedRecordsToALaterEpoch() {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
