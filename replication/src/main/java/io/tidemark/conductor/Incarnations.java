@@ -1,5 +1,7 @@
 package io.tidemark.conductor;
 
+import static io.tidemark.metadata.ShellWords.shellWord;
+
 import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.session.BrokerSession;
@@ -56,7 +58,7 @@ record Incarnations(
         lanes.broadcast(lane -> lane.registered(self, registration.clusterId()));
         lanes.sendBrokers(state.view());
         state.context().observer().registered(self.incarnation());
-        metadata.read();
+        metadata.open();
         controller.registered(registration, plane.nowNs());
     }
 
@@ -83,6 +85,7 @@ record Incarnations(
         reportFenced(reason);
         controller.lost(reason);
         proposals.registration(null);
+        metadata.close();
     }
 
     /** The registration is lost, and another incarnation will follow. */
@@ -123,13 +126,32 @@ record Incarnations(
     }
 
     @Override
-    public void storeEmpty(String problem, String clusterId, boolean isStarting) {
-        String reason = problem + "; if the store was lost, " + repair.advice("--cluster-id " + clusterId);
-        if (isStarting) {
-            rejected(reason);
-        } else {
-            repair.report(reason);
+    public void waiting(String reason) {
+        repair.report(reason);
+    }
+
+    @Override
+    public String lostStoreAdvice(String clusterId, boolean isTaken, boolean isStarting) {
+        ConductorContext context = state.context();
+        boolean isEmbedded = context.stores().isEmbedded();
+        String steps = repair.advice("--cluster-id " + clusterId);
+        if (isEmbedded && (isStarting || isTaken)) {
+            // The command needs a quorum, and a member stops with its broker.
+            steps = "keep `tidemark coordination serve --id " + roles.brokerId() + " --data "
+                    + shellWord(
+                            context.identity().dataDirectory().toAbsolutePath().toString()) + " "
+                    + shellWord(context.stores().current().name())
+                    + "` running in place of the broker, likewise for every other member, and " + steps
+                    + "; then stop the members and start the brokers";
         }
+        if (!isTaken) {
+            return "if the store was lost, " + steps;
+        }
+        return "if the store was lost and new brokers have created that cluster, stop them, move their data away, "
+                + (isEmbedded
+                        ? "stop all members and move their directories coordination/zookeeper away"
+                        : "and delete what the store holds under this URI")
+                + "; then " + steps;
     }
 
     @Override

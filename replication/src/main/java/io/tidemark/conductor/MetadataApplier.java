@@ -35,6 +35,7 @@ final class MetadataApplier {
     private final Set<UUID> received = new HashSet<>();
 
     private long receivedInEpoch;
+    private boolean isClosed;
 
     MetadataApplier(
             ClusterView view,
@@ -131,7 +132,7 @@ final class MetadataApplier {
 
     /** Reads all metadata and reconciles the data directory with it. */
     void read() {
-        if (roles.isSuspended()) {
+        if (roles.isSuspended() || isClosed) {
             return;
         }
         reader.read((states, deleted) -> {
@@ -197,7 +198,14 @@ final class MetadataApplier {
         return roles.isSuspended() ? List.of() : view.states();
     }
 
+    void open() {
+        isClosed = false;
+        read();
+    }
+
+    /** Stops reading until {@link #open}. Without a registration, the store may be that of another cluster. */
     void close() {
+        isClosed = true;
         reader.close();
     }
 }

@@ -116,7 +116,8 @@ final class StoreRepair {
             Path data = context.identity().dataDirectory().toAbsolutePath();
             String uri = store.equals("local:") ? LocalUri.of(data.resolve("coordination")) : store;
             return "stop the broker and run `tidemark metadata rebuild --to " + shellWord(uri) + " "
-                    + shellWord(data.toString()) + (flags.startsWith("--cluster-id") ? "" : " " + flags) + "`";
+                    + shellWord(data.toString()) + (flags.startsWith("--cluster-id") ? "" : " " + flags)
+                    + "`, adding the directories of any other brokers";
         }
         String uri = store.replaceFirst("^datasource:", "postgresql://HOST/DATABASE/");
         return "run `tidemark metadata rebuild --live --to " + shellWord(uri) + " " + flags + "`";

@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * <p>An existing registration is handled according to its owner. If this session owns it, a write with an unknown
  * outcome succeeded. If it was made from these same files, it is stale (this process holds the directory lock) and is
  * deleted conditionally. Otherwise another directory or another copy of this one made it, and the registered address is
- * probed. This broker fails if another directory's broker replies there. It waits for the registration to end if none
+ * probed. A start fails if another directory's broker replies there. It waits for the registration to end if none
  * does, because that broker may be its dead predecessor.
  */
 public final class BrokerSession {
@@ -73,8 +73,11 @@ public final class BrokerSession {
         /** The broker is permanently barred from the cluster. */
         void rejected(String reason);
 
-        /** The directory belongs to a cluster, and the store to none. A start fails, and a running broker retries. */
-        void storeEmpty(String problem, String clusterId, boolean isStarting);
+        /** A running broker cannot register until an operator acts, and keeps trying. */
+        void waiting(String reason);
+
+        /** Returns how to get the cluster back into a store that is empty, or is taken by another cluster. */
+        String lostStoreAdvice(String clusterId, boolean isTaken, boolean isStarting);
 
         /** See {@link RollbackDetector#findLostState}. */
         CompletionStage<Optional<String>> findLostState();
@@ -386,7 +389,8 @@ public final class BrokerSession {
                     "data directory belongs to another cluster, or the coordination store has lost its metadata:"
                             + " dataDirectory=" + profile.dataDirectory() + ", directoryClusterId="
                             + directory.clusterId().get()
-                            + ", storeClusterId=none; check the coordination URI and its path");
+                            + ", storeClusterId=none; check the coordination URI and its path",
+                    false);
             return;
         }
         if (found.clusterId().isEmpty()) {
@@ -400,12 +404,16 @@ public final class BrokerSession {
             failed(current, new ConnectionLostException(marker.get().problem()));
             return;
         }
-        if (marker.filter(StoreMarker::isRepair).isPresent()) {
-            joinRepair(current, marker.get().clusterId());
+        Optional<String> foreign =
+                foreignProblem(StoreMarker.clusterIdOf(found.clusterId().get()));
+        if (foreign.isPresent()) {
+            // The command replaces a repair that was started with a mistyped id.
+            awaitOwnCluster(
+                    current, foreign.get(), marker.filter(StoreMarker::isRepair).isEmpty());
             return;
         }
         if (marker.isPresent()) {
-            reject(marker.get().problem());
+            obey(current, marker.get());
             return;
         }
         if (found.controllerEpoch().filter(StoreMarker::isFenced).isPresent()) {
@@ -414,11 +422,6 @@ public final class BrokerSession {
             return;
         }
         try {
-            Optional<String> foreign = foreignProblem(clusterId);
-            if (foreign.isPresent()) {
-                reject(foreign.get());
-                return;
-            }
             Optional<String> evidence = Optional.ofNullable(rollbackOf(found)).or(found::lostState);
             if (evidence.isPresent() || MetadataJson.isAbsenceMark(found.checkpoint())) {
                 beginRepair(current, clusterId, evidence, found.broker());
@@ -466,19 +469,31 @@ public final class BrokerSession {
                         MetadataKeys.brokerIncarnation(id), found.incarnation(), saved.incarnation());
     }
 
-    /** A running broker waits if the repair is for another cluster, because the operator may have mistyped its id. */
-    private void joinRepair(int current, String clusterId) {
-        Optional<String> foreign = foreignProblem(clusterId);
-        if (foreign.isEmpty()) {
-            events.repairNeeded(clusterId, Optional.empty());
+    private void obey(int current, StoreMarker marker) {
+        if (marker.isRepair()) {
+            events.repairNeeded(marker.clusterId(), Optional.empty());
+        } else if (marker.moved()) {
+            // The broker needs another URI, and so a restart.
+            reject(marker.problem());
         } else {
-            awaitOwnCluster(current, foreign.get());
+            endLapse(marker.problem());
+            rejectOrWait(current, marker.problem());
         }
     }
 
-    private void awaitOwnCluster(int current, String problem) {
-        events.storeEmpty(problem, directory.clusterId().orElseThrow(), !hasRegistered);
-        failed(current, new ConnectionLostException(problem));
+    private void awaitOwnCluster(int current, String problem, boolean isTaken) {
+        String own = directory.clusterId().orElseThrow();
+        rejectOrWait(current, problem + "; " + events.lostStoreAdvice(own, isTaken, !hasRegistered));
+    }
+
+    /** A start fails, because its configuration may be wrong. That of a running broker has worked. */
+    private void rejectOrWait(int current, String reason) {
+        if (hasRegistered) {
+            events.waiting(reason);
+            failed(current, new ConnectionLostException(reason));
+        } else {
+            reject(reason);
+        }
     }
 
     /** A copy of the directory that has run in a copy of the cluster must not stop the original cluster. */
@@ -536,12 +551,12 @@ public final class BrokerSession {
                 + other.host() + ", port=" + other.port() + ", storageId=" + other.storageId() + ", ownStorageId="
                 + profile.storageId();
         probe(current, other, isServing -> {
+            endLapse(problem);
             if (isServing) {
-                reject(problem + "; give each broker its own id, or stop that broker first");
+                rejectOrWait(current, problem + "; give each broker its own id, or stop that broker first");
             } else {
                 String reason = problem + "; no such broker replies at that address, so this one waits until its"
                         + " session has expired; if it is still running, stop it or give each broker its own id";
-                endLapse(reason);
                 failed(current, new BrokerIdInUseException(reason));
             }
         });

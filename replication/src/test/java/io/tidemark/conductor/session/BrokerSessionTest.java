@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.NullSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -388,9 +389,46 @@ class BrokerSessionTest {
         assertEquals(
                 "data directory belongs to another cluster: dataDirectory=data, directoryClusterId=cluster-a,"
                         + " storeClusterId=cluster-b; check the coordination URI and its path, or use another "
-                        + "data directory",
+                        + "data directory; isTaken=true",
                 subject.rejected);
         assertTrue(cluster.entry(MetadataKeys.brokerId(1)).isEmpty());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "c2, isTaken=true",
+        "moved cluster=c2 operation=x to=elsewhere, isTaken=true",
+        "importing cluster=c2 operation=import from=file, isTaken=true",
+        "importing cluster=c1 operation=import from=file, is incomplete"
+    })
+    void shouldWaitForItsOwnClusterOnceItHasRun(String stored, String reason) {
+        cluster.put(MetadataKeys.CLUSTER_ID, "c1");
+        Subject subject = new Subject(1, "storage-1");
+        cluster.await("registered", () -> subject.registered.size() == 1);
+
+        cluster.put(MetadataKeys.CLUSTER_ID, stored);
+        cluster.delete(MetadataKeys.brokerId(1));
+        cluster.await("the reason", () -> subject.waiting.contains(reason));
+
+        cluster.put(MetadataKeys.CLUSTER_ID, "c1");
+        cluster.await("registered again", () -> subject.registered.size() == 2);
+    }
+
+    @Test
+    void shouldWaitForABrokerThatHasTakenItsIdDuringAnOutage() {
+        Subject subject = new Subject(1, "storage-1", true);
+        cluster.await("registered", () -> subject.registered.size() == 1);
+        cluster.faults().disconnect(subject.client);
+        Subject blank = new Subject(1, "storage-2");
+        cluster.await("the other", () -> blank.registered.size() == 1);
+
+        subject.isOtherServing = true;
+        cluster.faults().heal(subject.client);
+        cluster.await("the reason", () -> subject.waiting.contains("stop that broker"));
+        assertEquals(1, subject.lost.size());
+
+        blank.session.close().toCompletableFuture().join();
+        cluster.await("registered again", () -> subject.registered.size() == 2);
     }
 
     // The store was restored from an old backup: its controller epoch has gone back.
@@ -562,6 +600,7 @@ class BrokerSessionTest {
         private boolean wasRegisteredWhenLost;
         private @Nullable String rejected;
         private @Nullable String rollback;
+        private String waiting = "";
         private @Nullable Runnable beforeBegin;
         /** The result of a probe; null if there is no reply. */
         private @Nullable Boolean isOtherServing = false;
@@ -704,8 +743,13 @@ class BrokerSessionTest {
         }
 
         @Override
-        public void storeEmpty(String problem, String clusterId, boolean isStarting) {
-            rejected(problem);
+        public void waiting(String reason) {
+            waiting = reason;
+        }
+
+        @Override
+        public String lostStoreAdvice(String clusterId, boolean isTaken, boolean isStarting) {
+            return "isTaken=" + isTaken;
         }
 
         @Override

@@ -327,8 +327,13 @@ class ControlledShutdownStepsTest {
         }
 
         @Override
-        public void storeEmpty(String problem, String clusterId, boolean isStarting) {
-            rejected(problem);
+        public void waiting(String reason) {
+            rejected(reason);
+        }
+
+        @Override
+        public String lostStoreAdvice(String clusterId, boolean isTaken, boolean isStarting) {
+            return "isTaken=" + isTaken;
         }
 
         @Override
