@@ -63,6 +63,7 @@ final class ControlPlane
     private final IsrProposals proposals;
     private final HandoverRequests handovers;
     private final ControllerDriver controller;
+    private final PeerListener peerListener;
     private final FailureDetector detector;
     private final SilenceDetector silence;
     private final IsolatedLeaders isolatedLeaders;
@@ -122,7 +123,8 @@ final class ControlPlane
         moves = new MoveParticipant(context.stores(), coordination, session, queue, incarnations);
         shutdown = new ControlledShutdown(brokerId, self.leaveTimeout().toNanos(), view, session, calls, this);
 
-        PeerListener peerListener = new PeerListener(state, lanes, metadata, controller, session, moves, this);
+        ReturningBrokers returning = new ReturningBrokers(state.lease(), self.sessionTtl());
+        peerListener = new PeerListener(state, lanes, metadata, controller, session, moves, returning, this);
         ControllerEviction eviction = new ControllerEviction(coordination, calls, peerListener);
         detector = new FailureDetector(transport, handshakes, view, controller, eviction, peerListener);
         PeerContext peers = new PeerContext(transport, handshakes, view, eviction);
@@ -177,6 +179,7 @@ final class ControlPlane
         if (isServing) {
             repair.tick(nowNs);
             count += repair.isActive() ? 0 : laneWatchdog.tick(session, nowNs);
+            peerListener.applyBrokers();
             count += moves.tick(nowNs);
             count += proposals.tick(nowNs);
             handovers.tick(nowNs);

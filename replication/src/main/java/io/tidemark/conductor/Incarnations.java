@@ -84,8 +84,18 @@ record Incarnations(
         state.log().lapsed(reason);
         reportFenced(reason);
         controller.lost(reason);
-        proposals.registration(null);
         metadata.close();
+    }
+
+    /** A live move would take the resumed registration for one whose lease depends on the target too (R21). */
+    @Override
+    public boolean mayResume() {
+        return state.lease().isLapsed() && !state.context().stores().isJoined();
+    }
+
+    @Override
+    public CompletionStage<?> refreshRoles() {
+        return metadata.refresh().thenCompose(applied -> lanes.caughtUp());
     }
 
     /** The registration is lost, and another incarnation will follow. */

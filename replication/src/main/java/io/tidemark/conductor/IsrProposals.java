@@ -23,6 +23,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.event.IsrOutcome;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -91,10 +92,12 @@ final class IsrProposals {
         this.events = events;
     }
 
-    /** Sets the registration, null if there is none. Discards earlier proposals, because the lane was fenced. */
+    /** Sets the registration, null if there is none. Discards the proposals of an incarnation that has ended. */
     void registration(@Nullable Registration current) {
+        if (current == null || registration == null || !current.self().equals(registration.self())) {
+            open.clear();
+        }
         registration = current;
-        open.clear();
     }
 
     /**
@@ -200,13 +203,13 @@ final class IsrProposals {
                 coordination.commit(txn.build()),
                 result -> {
                     if (isOpen(proposal)) {
-                        replied(proposal, result);
+                        replied(proposal, self, result);
                     }
                 },
                 failure -> failed(proposal, failure));
     }
 
-    private void replied(Proposal proposal, TxnResult result) {
+    private void replied(Proposal proposal, Registration self, TxnResult result) {
         if (result instanceof TxnResult.Committed committed) {
             StoredPartition written =
                     proposal.from.with(proposal.next, committed.versions().get(STATE));
@@ -215,7 +218,12 @@ final class IsrProposals {
         }
         int op = ((TxnResult.Conflict) result).opIndex();
         if (op == OWN_KEY || op == OWN_COUNTER) {
-            events.registrationGone("an ISR write found the registration missing: partition=" + proposal.from.id());
+            if (self.session().isValid(Duration.ZERO)) {
+                events.registrationGone("an ISR write found the registration missing: partition=" + proposal.from.id());
+            } else {
+                // The incarnation may resume in another session.
+                retryLater(proposal);
+            }
             return;
         }
         if (op == STATE) {
@@ -281,6 +289,10 @@ final class IsrProposals {
             proposal.isInDoubt = true;
         }
         events.attemptFailed(failure);
+        retryLater(proposal);
+    }
+
+    private void retryLater(Proposal proposal) {
         proposal.isWaiting = true;
         proposal.retryNs = nowNs + proposal.backoff.nextNs();
     }

@@ -132,9 +132,14 @@ final class MetadataApplier {
 
     /** Reads all metadata and reconciles the data directory with it. */
     void read() {
-        if (roles.isSuspended() || isClosed) {
-            return;
+        if (!roles.isSuspended() && !isClosed) {
+            var unused = refresh();
         }
+    }
+
+    /** The same, also while closed. Completes on the conductor's thread, unless another read replaces this one. */
+    CompletableFuture<?> refresh() {
+        CompletableFuture<Boolean> applied = new CompletableFuture<>();
         reader.read((states, deleted) -> {
             if (states.stream().anyMatch(this::followsMissedRepair)) {
                 return;
@@ -154,7 +159,9 @@ final class MetadataApplier {
             }
             forgetMissedDeletions();
             strays.compare(Set.copyOf(deleted));
+            applied.complete(true);
         });
+        return applied;
     }
 
     /** After a repair, replaces what the broker knows. It must do so before it can become the controller. */

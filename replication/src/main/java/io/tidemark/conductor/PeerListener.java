@@ -26,10 +26,21 @@ record PeerListener(
         ControllerDriver controller,
         BrokerSession session,
         MoveParticipant moves,
+        ReturningBrokers returning,
         ControlPlane plane)
         implements BrokersWatch.Events, FailureDetector.Events, SilenceDetector.Events, IsolatedLeaders.Events {
     @Override
     public void brokers(Map<Integer, KnownBroker> registered) {
+        returning.onStored(registered);
+        applyBrokers();
+    }
+
+    /** Also called in each cycle, because the end of an outage changes the list. */
+    void applyBrokers() {
+        Map<Integer, KnownBroker> registered = returning.poll(plane.nowNs());
+        if (registered == null) {
+            return;
+        }
         ClusterView view = state.view();
         view.registrations().keySet().stream()
                 .filter(broker -> !registered.containsKey(broker) && needsFailover(broker))

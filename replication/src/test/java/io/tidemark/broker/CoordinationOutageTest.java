@@ -16,7 +16,6 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.partition.Replica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -188,14 +187,20 @@ final class CoordinationOutageTest {
 
     @Test
     void shouldNotWaitForTheControllersOldSessionWhenTheStoreReturns() {
-        Replica old = cluster.controller();
         cluster.running().forEach(broker -> cluster.store().faults().disconnect(cluster.clientOf(broker.brokerId())));
         awaitWhileSessionsLast(() ->
                 cluster.running().stream().noneMatch(broker -> broker.state().isRunning()));
         cluster.running().forEach(broker -> cluster.store().faults().heal(cluster.clientOf(broker.brokerId())));
 
-        awaitWhileSessionsLast(() -> !cluster.controller().equals(old));
-        client.producer().send("t", null, VALUE).join();
+        awaitWhileSessionsLast(() ->
+                cluster.running().stream().allMatch(broker -> broker.state().isRunning()));
+        var created = CompletableFuture.runAsync(() -> client.admin().createTopic("next", 1, 3));
+        awaitWhileSessionsLast(created::isDone);
+        created.join();
+        Cluster.await(
+                "the leadership",
+                () -> cluster.broker(1).leaderships().stream()
+                        .anyMatch(led -> led.topic().equals("t")));
     }
 
     /** A store that restarts gives every session a new timeout. */

@@ -8,6 +8,7 @@ import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.conductor.cluster.TopicEntries;
+import io.tidemark.conductor.session.Registration;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerCore;
 import io.tidemark.controller.ControllerDecisions;
@@ -72,7 +73,7 @@ final class ActiveController
     private static final int PROBLEMS_MAX = 10;
 
     private final int brokerId;
-    private final long incarnation;
+    private final Registration registration;
     private final Leadership leadership;
     private final Coordination coordination;
     private final CoordinationCalls calls;
@@ -104,14 +105,14 @@ final class ActiveController
     private record Retry(long atNs, Runnable action) {}
 
     ActiveController(
-            Replica self,
+            Registration self,
             Leadership leadership,
             ControllerContext context,
             ControllerEvents events,
             Consumer<String> onSuperseded,
             long nowNs) {
-        this.brokerId = self.broker();
-        this.incarnation = self.incarnation();
+        this.brokerId = self.self().broker();
+        this.registration = self;
         this.leadership = leadership;
         this.coordination = context.coordination();
         this.conductor = context.conductor();
@@ -260,7 +261,8 @@ final class ActiveController
     /** Starts once topics and drains are listed and the broker list includes this broker's current registration. */
     private void startWhenKnown() {
         KnownBroker own = view.broker(brokerId);
-        boolean areBrokersFresh = own != null && own.registration().incarnation() == incarnation;
+        boolean areBrokersFresh = own != null
+                && own.version().createRevision() == registration.version().createRevision();
         if (isStarted || !areTopicsKnown || !drains.isLoaded() || !areBrokersFresh) {
             return;
         }

@@ -180,7 +180,7 @@ public final class ControllerDriver {
                     }
                     campaign = null;
                     backoff.reset();
-                    startTerm(won, with.self());
+                    startTerm(won, with);
                 },
                 failure -> {
                     if (campaign == running) {
@@ -206,7 +206,7 @@ public final class ControllerDriver {
         }
     }
 
-    private void startTerm(Leadership won, Replica self) {
+    private void startTerm(Leadership won, Registration self) {
         ActiveController taken = new ActiveController(self, won, context, events, this::superseded, nowNs);
         active = taken;
         view.controller(brokerId, won.term());

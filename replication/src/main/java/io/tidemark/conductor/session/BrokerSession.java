@@ -20,6 +20,7 @@ import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
+import io.tidemark.move.Store;
 import io.tidemark.partition.StoreRollback;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -38,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the broker registered: opens a session, registers under a new incarnation, and starts over when either is lost.
- * {@link State} advances in declaration order and returns to WAITING after a failure.
+ * After an outage, it resumes the incarnation that has kept serving instead (R10c). {@link State} advances in declaration order and returns to WAITING after a failure.
  *
  * <p>An existing registration is handled according to its owner. If this session owns it, a write with an unknown
  * outcome succeeded. If it was made from these same files, it is stale (this process holds the directory lock) and is
@@ -61,11 +62,14 @@ public final class BrokerSession {
     public interface Events extends RollbackDetector.Events {
         void registered(Registration registration);
 
-        /**
-         * The session expired, but the incarnation keeps serving until {@link #lost}, which precedes the next
-         * registration.
-         */
+        /** The session expired, but the incarnation keeps serving until it is {@link #registered} or {@link #lost}. */
         void lapsed(String reason);
+
+        /** Returns whether the incarnation serves without a lease, and could continue in another session. */
+        boolean mayResume();
+
+        /** Completes when the lanes have applied the partition states that the store has now. */
+        CompletionStage<?> refreshRoles();
 
         /** The incarnation has ended; everything that depends on it must stop. */
         void lost(String reason);
@@ -91,6 +95,9 @@ public final class BrokerSession {
 
     private static final long RETRY_MIN_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long RETRY_MAX_NS = TimeUnit.SECONDS.toNanos(5);
+    /** The other brokers wait only one TTL for a lapsed one. */
+    private static final int LAPSED_ATTEMPTS_PER_TTL = 6;
+
     private static final long PROBE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
 
     /** A closed client stays closed, but one attempt may meet the client that a live move has just replaced. */
@@ -118,6 +125,12 @@ public final class BrokerSession {
     private int attempt;
     /** Whether the incarnation is still serving after its session expired. */
     private boolean hasLapsed;
+    /** The registration whose renewals have stopped. Null if its session ended suddenly, as after a pause. */
+    private @Nullable BrokerRegistration resumable;
+    /** The last attempt that has tried to resume the incarnation. */
+    private int resumedIn;
+    /** The last attempt that has refreshed the roles. */
+    private int refreshedIn;
     /** A running broker waits for its disk or for the repair of a value, whereas a starting one reports the fault. */
     private boolean hasRegistered;
 
@@ -164,6 +177,9 @@ public final class BrokerSession {
         if (state == State.REGISTERED && session != null && !session.isValid(Duration.ZERO)) {
             lapse("the session expired: sessionId=" + session.id() + ", ttl=" + session.ttl());
             return 1;
+        }
+        if (registration != null) {
+            resumable = events.mayResume() ? registration.broker() : null;
         }
         return 0;
     }
@@ -222,6 +238,10 @@ public final class BrokerSession {
         if (hasLapsed && state != State.CLOSED) {
             events.lost(reason);
             hasLapsed = false;
+            if (resumedIn == attempt) {
+                endAttempt();
+                state = State.WAITING;
+            }
             backoff.reset();
             nextAttemptNs = nowNs;
         }
@@ -241,14 +261,20 @@ public final class BrokerSession {
 
     /** Handles session expiry, which may be an outage that affects every broker. */
     private void lapse(String reason) {
-        if (state != State.REGISTERED || !profile.outlivesSessions()) {
-            lose(reason);
-            return;
+        if (state == State.REGISTERED && profile.outlivesSessions()) {
+            hasLapsed = true;
+            events.lapsed(reason);
         }
-        endAttempt();
-        hasLapsed = true;
-        events.lapsed(reason);
-        retryLater();
+        startOver(reason);
+    }
+
+    private void startOver(String reason) {
+        if (hasLapsed) {
+            endAttempt();
+            retryLater();
+        } else {
+            lose(reason);
+        }
     }
 
     /** Marks the registration as LEAVING. Safe to retry: a second write conflicts. */
@@ -303,7 +329,8 @@ public final class BrokerSession {
 
     private void retryLater() {
         state = State.WAITING;
-        nextAttemptNs = nowNs + backoff.nextNs();
+        long maxNs = hasLapsed ? profile.sessionTtl().toNanos() / LAPSED_ATTEMPTS_PER_TTL : RETRY_MAX_NS;
+        nextAttemptNs = nowNs + Math.min(backoff.nextNs(), maxNs);
     }
 
     private void open() {
@@ -435,7 +462,14 @@ public final class BrokerSession {
             // A lost registration request has already used an incarnation in the directory.
             long incarnation = Math.max(counted, directory.incarnation()) + 1;
             long checkpoint = MetadataJson.numberOf(found.checkpoint());
-            prepare(current, counted, () -> begin(current, with, clusterId, incarnation, checkpoint, found));
+            prepare(current, counted, () -> {
+                BrokerRegistration old = resumable;
+                if (old != null && old.incarnation() == counted && incarnation == counted + 1 && events.mayResume()) {
+                    resume(current, with, old, found);
+                } else {
+                    begin(current, with, clusterId, incarnation, checkpoint, found);
+                }
+            });
         } catch (MetadataFormatException broken) {
             if (hasRegistered) {
                 failed(current, broken);
@@ -522,6 +556,9 @@ public final class BrokerSession {
                 found -> {
                     Set<String> names = Set.copyOf(
                             found.map(Entry::valueText).orElse("").lines().toList());
+                    if (!names.isEmpty()) {
+                        resumable = null;
+                    }
                     then(current, events.prepare(names), done -> next.run());
                 });
     }
@@ -535,7 +572,11 @@ public final class BrokerSession {
     private void resolveExisting(int current, Session with, String clusterId, Found found) {
         Entry entry = found.broker().orElseThrow();
         BrokerRegistration other = MetadataJson.decodeBroker(entry.key().path(), entry.value());
-        if (entry.isOwnedBy(with) && found.incarnation().isPresent()) {
+        if (entry.isOwnedBy(with) && hasLapsed && refreshedIn != current) {
+            // The lease must not cover a role that the broker has lost meanwhile.
+            refreshedIn = current;
+            then(current, events.refreshRoles(), done -> read(current, with));
+        } else if (entry.isOwnedBy(with) && found.incarnation().isPresent()) {
             registeredAs(new Registration(
                     clusterId, other, entry.version(), found.incarnation().get().version(), with));
         } else if (other.storageId().equals(profile.storageId())) {
@@ -618,6 +659,29 @@ public final class BrokerSession {
                 + ", dataDirectory=" + profile.dataDirectory();
     }
 
+    /** Also ends the controller's term, because a write in flight may rely on this broker's absence. */
+    private void resume(int current, Session with, BrokerRegistration broker, Found found) {
+        resumedIn = current;
+        refreshedIn = 0;
+        then(current, coordination.get(MetadataKeys.CONTROLLER, ReadMode.LINEARIZABLE), controller -> {
+            Txn.Builder txn = registrationOf(broker, with, found.incarnation());
+            byte[] epoch = MetadataJson.encodeNumber(MetadataJson.numberOf(found.controllerEpoch()) + 1);
+            Store.put(
+                    txn,
+                    MetadataKeys.CONTROLLER_EPOCH,
+                    epoch,
+                    found.controllerEpoch().orElse(null));
+            controller.ifPresent(key -> txn.delete(key.key(), key.version()));
+            commit(current, txn.build(), result -> read(current, with));
+        });
+    }
+
+    private Txn.Builder registrationOf(BrokerRegistration broker, Session with, Optional<Entry> counter) {
+        byte[] count = MetadataJson.encodeNumber(broker.incarnation());
+        return Store.put(Txn.builder(), MetadataKeys.brokerIncarnation(broker.broker()), count, counter.orElse(null))
+                .createEphemeral(MetadataKeys.brokerId(broker.broker()), MetadataJson.encode(broker), with);
+    }
+
     private void begin(int current, Session with, String clusterId, long incarnation, long checkpoint, Found found) {
         firstIncarnation = Math.min(firstIncarnation, incarnation);
         // A checkpoint is saved after the store has it, so a crash can miss one.
@@ -641,16 +705,10 @@ public final class BrokerSession {
     private void register(int current, Session with, String clusterId, BrokerRegistration broker, Found found) {
         endLapse("the coordination service is reachable again, starting a new incarnation: incarnation="
                 + broker.incarnation());
-        Key counterKey = MetadataKeys.brokerIncarnation(profile.brokerId());
-        byte[] count = MetadataJson.encodeNumber(broker.incarnation());
-        Txn.Builder txn = Txn.builder();
-        Optional<Entry> counter = found.incarnation();
-        if (counter.isPresent()) {
-            txn.update(counterKey, count, counter.get().version());
-        } else {
-            txn.create(counterKey, count);
+        if (current != attempt) {
+            return;
         }
-        txn.createEphemeral(MetadataKeys.brokerId(profile.brokerId()), MetadataJson.encode(broker), with);
+        Txn.Builder txn = registrationOf(broker, with, found.incarnation());
         // A repair that has ended since the read has changed this key.
         found.checkpoint().ifPresent(checkpoint -> txn.check(checkpoint.key(), checkpoint.version()));
         directory.controllerEpochSeen(MetadataJson.numberOf(found.controllerEpoch()));
@@ -671,6 +729,7 @@ public final class BrokerSession {
     private void registeredAs(Registration now) {
         state = State.REGISTERED;
         hasRegistered = true;
+        hasLapsed = false;
         closedAttempts = 0;
         backoff.reset();
         registration = now;
@@ -723,11 +782,6 @@ public final class BrokerSession {
         if (!(failure instanceof SessionExpiredException)) {
             events.attemptFailed(failure);
         }
-        if (hasLapsed) {
-            endAttempt();
-            retryLater();
-        } else {
-            lose("registration failed: " + failure.getMessage());
-        }
+        startOver("registration failed: " + failure.getMessage());
     }
 }

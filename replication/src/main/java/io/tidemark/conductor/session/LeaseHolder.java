@@ -44,6 +44,16 @@ public final class LeaseHolder {
         return mayContinue(current) && !isValid(current);
     }
 
+    /** Returns whether the store has confirmed a renewal that was sent within this time. */
+    public boolean wasRenewedWithin(long ns) {
+        Lease current = lease;
+        if (current == null) {
+            return false;
+        }
+        Duration left = current.session().ttl().minusNanos(ns);
+        return current.session().isValid(left.isNegative() ? Duration.ZERO : left);
+    }
+
     /** Returns the incarnation that holds the lease, or -1. */
     public long incarnation() {
         Lease current = lease;

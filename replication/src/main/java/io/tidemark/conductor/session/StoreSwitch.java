@@ -86,6 +86,10 @@ public final class StoreSwitch implements Coordination {
         return new Store(uri, client, Runnable::run, Store.Timer.SYSTEM);
     }
 
+    public boolean isJoined() {
+        return isJoined;
+    }
+
     void setJoined(boolean value) {
         isJoined = value;
     }

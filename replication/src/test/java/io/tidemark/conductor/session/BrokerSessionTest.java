@@ -545,6 +545,31 @@ class BrokerSessionTest {
         assertEquals(1, subject.lost.size());
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, 1", "true, 2"})
+    void shouldEndTheControllersTermAndResumeUnlessReplaced(boolean isReplaced, long incarnation) {
+        Subject subject = new Subject(1, "storage-1", true);
+        subject.mayResume = true;
+        cluster.await("registered", () -> subject.registered.size() == 1);
+        cluster.faults().disconnect(subject.client);
+        cluster.await("lapsed", () -> subject.lapsed.size() == 1);
+        cluster.put(MetadataKeys.CONTROLLER, "another");
+        cluster.put(MetadataKeys.CONTROLLER_EPOCH, "4");
+
+        cluster.faults().heal(subject.client);
+        cluster.await(
+                "no controller", () -> cluster.entry(MetadataKeys.CONTROLLER).isEmpty());
+        assertEquals(5, MetadataJson.numberOf(cluster.entry(MetadataKeys.CONTROLLER_EPOCH)));
+        assertEquals(1, subject.registered.size());
+        if (isReplaced) {
+            subject.session.endLapse("replaced");
+        }
+        subject.refreshed.complete(true);
+
+        cluster.await("registered again", () -> subject.registered.size() == 2);
+        assertEquals(incarnation, stored(1).incarnation());
+    }
+
     // A deleted registration ends the incarnation under every policy, because the service is reachable.
     @Test
     void shouldEndAnIncarnationThatWasDeleted() {
@@ -601,6 +626,8 @@ class BrokerSessionTest {
         private @Nullable String rejected;
         private @Nullable String rollback;
         private String waiting = "";
+        private boolean mayResume;
+        private final CompletableFuture<Boolean> refreshed = new CompletableFuture<>();
         private @Nullable Runnable beforeBegin;
         /** The result of a probe; null if there is no reply. */
         private @Nullable Boolean isOtherServing = false;
@@ -740,6 +767,16 @@ class BrokerSessionTest {
         @Override
         public void repairNeeded(String clusterId, Optional<String> evidence) {
             rollback = evidence.orElseThrow();
+        }
+
+        @Override
+        public boolean mayResume() {
+            return mayResume && lost.isEmpty();
+        }
+
+        @Override
+        public CompletionStage<?> refreshRoles() {
+            return refreshed;
         }
 
         @Override

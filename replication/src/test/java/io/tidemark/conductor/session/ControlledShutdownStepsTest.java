@@ -327,6 +327,16 @@ class ControlledShutdownStepsTest {
         }
 
         @Override
+        public boolean mayResume() {
+            return false;
+        }
+
+        @Override
+        public CompletionStage<?> refreshRoles() {
+            return CompletableFuture.completedStage(null);
+        }
+
+        @Override
         public void waiting(String reason) {
             rejected(reason);
         }

@@ -38,6 +38,9 @@ final class Oracle implements SimBroker.Listener {
     /** The same before a power failure, or before the directory's own files were corrupted. */
     private final Map<Integer, Long> doubtedUpTo = new TreeMap<>();
 
+    /** The last incarnation of each broker that has served without a lease, and so may register again (R10c). */
+    private final Map<Integer, Long> lapsed = new TreeMap<>();
+
     private final Set<Integer> struck = new TreeSet<>();
     private final Sometimes sometimes = new Sometimes();
     private final AdminModel admin = new AdminModel(sometimes);
@@ -89,6 +92,12 @@ final class Oracle implements SimBroker.Listener {
             throw found;
         }
         moves.checkLeases();
+        for (SimBroker broker : cluster.brokers()) {
+            SimBroker.BrokerProcess process = broker.process();
+            if (process != null && process.broker.conductor().lease().isLapsed()) {
+                lapsed.put(broker.id, process.broker.conductor().lease().incarnation());
+            }
+        }
     }
 
     Sometimes sometimes() {
@@ -241,6 +250,7 @@ final class Oracle implements SimBroker.Listener {
             trace("registered " + broker + ": " + seen);
             if (before != null
                     && !leaves
+                    && !(seen.equals(before) && lapsed.getOrDefault(broker, -1L) == seen.incarnation())
                     && seen.incarnation() <= before.incarnation()
                     && !repairs.isForgotten(broker, before)) {
                 throw new SimViolation(

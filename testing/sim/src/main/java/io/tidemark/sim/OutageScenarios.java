@@ -4,6 +4,7 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
+import java.util.List;
 
 /** Outages much longer than the session timeout, under both policies (K-06, RP-23). */
 final class OutageScenarios {
@@ -47,6 +48,45 @@ final class OutageScenarios {
     void shouldStopALeaderThatHasLostTheStoreAndTheOtherBrokers(Scenario scenario) {
         scenario.isolate(scenario.leader());
         shouldStopALeaderThatAloneHasLostTheStore(scenario);
+    }
+
+    // R10c: the store returns for one broker, then for two, then for all, and fails again each time.
+    void shouldCommitAfterABriefReturnOfTheStore(Scenario scenario) {
+        scenario.commit(3);
+        cutAll(scenario);
+        SeenRecord before = scenario.record();
+        for (int count = 1; count <= 3; count++) {
+            List<SimBroker> returning = scenario.cluster.brokers().subList(0, count);
+            returning.forEach(scenario::healCoordination);
+            returning.forEach(scenario::awaitRegistered);
+            scenario.runFor(SECOND_NS / 2);
+            cutAll(scenario);
+            Scenario.demand("K-06", scenario.record().equals(before), "the roles stay: " + scenario.record());
+            scenario.commit(3);
+        }
+        healAll(scenario);
+        scenario.appendAtLeader();
+    }
+
+    // R10c: the others have gone on without the leader, which learns that only from the store.
+    void shouldNotResumeALeadershipThatHasMoved(Scenario scenario) {
+        SimBroker old = scenario.leader();
+        scenario.commit(3);
+        cutAll(scenario);
+        List<SimBroker> others = List.of(scenario.replica(0, old), scenario.replica(1, old));
+        others.forEach(scenario::healCoordination);
+        scenario.await("a lease", () -> others.stream().anyMatch(other -> !isContinuing(scenario, other)));
+        // Just before they stop waiting, so that neither case of R10b stops the leader.
+        scenario.runFor(scenario.cluster.world().parameters().sessionTtl().toNanos() * 9 / 10);
+        scenario.isolate(old);
+        scenario.awaitOtherLeader(old);
+        scenario.healCoordination(old);
+        scenario.stepUntil("the old leader's lease", () -> !isContinuing(scenario, old));
+        Scenario.demand("K-06", scenario.isRegistered(old), "the incarnation is resumed");
+        Scenario.demand("K-01", !scenario.log(old).role.equals("LEADER"), "the lease covers no outdated role");
+        scenario.heal(old);
+        scenario.awaitInSync(old, true);
+        scenario.commit(3);
     }
 
     static boolean isContinuing(Scenario scenario, SimBroker broker) {

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.sim.History.Outcome;
 import io.tidemark.sim.History.Sent;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -31,6 +32,38 @@ final class OutageScenariosTest {
         assertTrue(weak.outcome != Outcome.OK, "a leader without a session acknowledged what it alone may have");
         healAll(scenario);
         scenario.commit(3);
+    }
+
+    @Test
+    @Tag("long")
+    void shouldCommitWheneverTheStoreFailsDuringItsReturn(Scenario scenario) {
+        scenario.commit(3);
+        cutAll(scenario);
+        SeenRecord before = scenario.record();
+        for (long upNs = 100_000; upNs < 10 * SECOND_NS; upNs += upNs / 4) {
+            healAll(scenario);
+            scenario.stepUntil(
+                    "a registration",
+                    () -> !scenario.cluster.oracle().registered().isEmpty());
+            scenario.runFor(upNs);
+            cutAll(scenario);
+            scenario.commit(1);
+            assertEquals(before, scenario.record());
+        }
+        healAll(scenario);
+    }
+
+    @Test
+    void shouldFinishAnIsrChangeThatTheOutageHasInterrupted(Scenario scenario) {
+        SimBroker follower = scenario.replica(0, scenario.leader());
+        scenario.commit(3);
+        scenario.cluster.brokers().forEach(scenario::cutFromCoordination);
+        scenario.kill(follower);
+        scenario.runFor(10 * SECOND_NS);
+        List.of(scenario.replica(0, follower), scenario.replica(1, follower)).forEach(scenario::healCoordination);
+        scenario.commit(3);
+        scenario.restart(follower);
+        scenario.awaitInSync(follower, true);
     }
 
     // Nothing is acknowledged during the outage, and nothing is lost.

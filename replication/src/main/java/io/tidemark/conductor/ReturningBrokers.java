@@ -1,0 +1,58 @@
+package io.tidemark.conductor;
+
+import io.tidemark.conductor.cluster.KnownBroker;
+import io.tidemark.conductor.session.LeaseHolder;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the list of brokers through an outage, and gives each of them a TTL to register again (R10c). Otherwise the
+ * first one to return would remove all others from the ISRs. Owned by the conductor.
+ */
+final class ReturningBrokers {
+    private final LeaseHolder lease;
+    private final long ttlNs;
+    private final Map<Integer, KnownBroker> awaited = new TreeMap<>();
+    private Map<Integer, KnownBroker> stored = Map.of();
+    private Map<Integer, KnownBroker> listed = Map.of();
+    private boolean isChanged;
+    private long lapsedIncarnation;
+    private long dueNs;
+
+    ReturningBrokers(LeaseHolder lease, Duration sessionTtl) {
+        this.lease = lease;
+        this.ttlNs = sessionTtl.toNanos();
+    }
+
+    void onStored(Map<Integer, KnownBroker> registered) {
+        stored = registered;
+        isChanged = true;
+    }
+
+    /** Returns the brokers that count as registered, or null if they have not changed. */
+    @Nullable
+    Map<Integer, KnownBroker> poll(long nowNs) {
+        if (lease.isLapsed()) {
+            awaited.putAll(listed);
+            lapsedIncarnation = lease.incarnation();
+            dueNs = nowNs + ttlNs;
+            return null;
+        }
+        // Without a renewal since the deadline, the store may have failed again.
+        if (!awaited.isEmpty() && (lease.incarnation() != lapsedIncarnation || lease.wasRenewedWithin(nowNs - dueNs))) {
+            awaited.clear();
+            isChanged = true;
+        }
+        if (!isChanged) {
+            return null;
+        }
+        isChanged = false;
+        listed = new TreeMap<>(awaited);
+        listed.putAll(stored);
+        // A broker that has written its registration since is back.
+        awaited.values().retainAll(listed.values());
+        return listed;
+    }
+}
