@@ -18,6 +18,7 @@ import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.BrokerSession;
 import io.tidemark.conductor.session.ControlledShutdown;
 import io.tidemark.conductor.session.MoveParticipant;
+import io.tidemark.conductor.session.ReturningBrokers;
 import io.tidemark.conductor.session.RollbackDetector;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Watch;

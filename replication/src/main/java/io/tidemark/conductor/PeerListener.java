@@ -10,6 +10,7 @@ import io.tidemark.conductor.failure.IsolatedLeaders;
 import io.tidemark.conductor.failure.SilenceDetector;
 import io.tidemark.conductor.session.BrokerSession;
 import io.tidemark.conductor.session.MoveParticipant;
+import io.tidemark.conductor.session.ReturningBrokers;
 import io.tidemark.coordination.Entry;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.Replica;

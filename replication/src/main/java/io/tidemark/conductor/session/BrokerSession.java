@@ -53,6 +53,9 @@ public final class BrokerSession {
         WAITING,
         OPENING,
         REGISTERING,
+        /** A lapsed incarnation writes its registration again. Others skip this state and the next. */
+        RESUMING,
+        REFRESHING,
         REGISTERED,
         /** Final: the broker was closed or rejected. */
         CLOSED
@@ -127,10 +130,6 @@ public final class BrokerSession {
     private boolean hasLapsed;
     /** The registration whose renewals have stopped. Null if its session ended suddenly, as after a pause. */
     private @Nullable BrokerRegistration resumable;
-    /** The last attempt that has tried to resume the incarnation. */
-    private int resumedIn;
-    /** The last attempt that has refreshed the roles. */
-    private int refreshedIn;
     /** A running broker waits for its disk or for the repair of a value, whereas a starting one reports the fault. */
     private boolean hasRegistered;
 
@@ -238,7 +237,7 @@ public final class BrokerSession {
         if (hasLapsed && state != State.CLOSED) {
             events.lost(reason);
             hasLapsed = false;
-            if (resumedIn == attempt) {
+            if (state == State.RESUMING || state == State.REFRESHING) {
                 endAttempt();
                 state = State.WAITING;
             }
@@ -572,9 +571,9 @@ public final class BrokerSession {
     private void resolveExisting(int current, Session with, String clusterId, Found found) {
         Entry entry = found.broker().orElseThrow();
         BrokerRegistration other = MetadataJson.decodeBroker(entry.key().path(), entry.value());
-        if (entry.isOwnedBy(with) && hasLapsed && refreshedIn != current) {
+        if (entry.isOwnedBy(with) && state == State.RESUMING) {
             // The lease must not cover a role that the broker has lost meanwhile.
-            refreshedIn = current;
+            state = State.REFRESHING;
             then(current, events.refreshRoles(), done -> read(current, with));
         } else if (entry.isOwnedBy(with) && found.incarnation().isPresent()) {
             registeredAs(new Registration(
@@ -661,8 +660,7 @@ public final class BrokerSession {
 
     /** Also ends the controller's term, because a write in flight may rely on this broker's absence. */
     private void resume(int current, Session with, BrokerRegistration broker, Found found) {
-        resumedIn = current;
-        refreshedIn = 0;
+        state = State.RESUMING;
         then(current, coordination.get(MetadataKeys.CONTROLLER, ReadMode.LINEARIZABLE), controller -> {
             Txn.Builder txn = registrationOf(broker, with, found.incarnation());
             byte[] epoch = MetadataJson.encodeNumber(MetadataJson.numberOf(found.controllerEpoch()) + 1);

@@ -45,7 +45,7 @@ public final class LeaseHolder {
     }
 
     /** Returns whether the store has confirmed a renewal that was sent within this time. */
-    public boolean wasRenewedWithin(long ns) {
+    boolean wasRenewedWithin(long ns) {
         Lease current = lease;
         if (current == null) {
             return false;

@@ -172,6 +172,7 @@ final class IsrScenarios {
         scenario.runFor(Scenario.SECOND_NS / 10);
         scenario.cutFromCoordination(follower);
         scenario.awaitUnregistered(follower);
+        scenario.await("the end of the incarnation", () -> !OutageScenarios.isContinuing(scenario, follower));
         scenario.healCoordination(follower);
         scenario.awaitRegistered(follower);
         scenario.runFor(Scenario.SECOND_NS / 10);

@@ -1,7 +1,6 @@
-package io.tidemark.conductor;
+package io.tidemark.conductor.session;
 
 import io.tidemark.conductor.cluster.KnownBroker;
-import io.tidemark.conductor.session.LeaseHolder;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
@@ -11,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Keeps the list of brokers through an outage, and gives each of them a TTL to register again (R10c). Otherwise the
  * first one to return would remove all others from the ISRs. Owned by the conductor.
  */
-final class ReturningBrokers {
+public final class ReturningBrokers {
     private final LeaseHolder lease;
     private final long ttlNs;
     private final Map<Integer, KnownBroker> awaited = new TreeMap<>();
@@ -21,19 +20,18 @@ final class ReturningBrokers {
     private long lapsedIncarnation;
     private long dueNs;
 
-    ReturningBrokers(LeaseHolder lease, Duration sessionTtl) {
+    public ReturningBrokers(LeaseHolder lease, Duration sessionTtl) {
         this.lease = lease;
         this.ttlNs = sessionTtl.toNanos();
     }
 
-    void onStored(Map<Integer, KnownBroker> registered) {
+    public void onStored(Map<Integer, KnownBroker> registered) {
         stored = registered;
         isChanged = true;
     }
 
     /** Returns the brokers that count as registered, or null if they have not changed. */
-    @Nullable
-    Map<Integer, KnownBroker> poll(long nowNs) {
+    public @Nullable Map<Integer, KnownBroker> poll(long nowNs) {
         if (lease.isLapsed()) {
             awaited.putAll(listed);
             lapsedIncarnation = lease.incarnation();
