@@ -66,7 +66,9 @@ public final class OfflineReason {
                     + ", because the running replicas may lack records that were sent with acks LEADER or NONE"
                     + advice("start one of them");
         }
-        List<Integer> absent = replicas(broker -> isMember(broker) && !running.containsKey(broker));
+        // The ISR is empty if a rebuild has found no log.
+        List<Integer> absent =
+                replicas(broker -> (isMember(broker) || state.isr().isEmpty()) && !running.containsKey(broker));
         if (replicas(this::isReturnedMember).isEmpty() && !absent.isEmpty()) {
             return waitingFor(absent) + ", because no other replica is known to have all committed records"
                     + advice("start them");

@@ -264,9 +264,12 @@ final class PartitionRebuild {
                 PartitionState::leaderEpoch,
                 logs.values().stream().mapToInt(log -> log.end().lastEpoch()).reduce(0, Math::max));
         long lossFrom = choice.losses().map(LogChoice.Tail::from).reduce(choice.endOffset(), Math::min);
+        // A partition that had no log has not served, so its loss has not happened.
+        Optional<PartitionState> served =
+                known.filter(state -> !state.isr().isEmpty()).or(() -> used);
         RecordLoss loss = isLoss
                 ? new RecordLoss(leaderEpoch, lossFrom)
-                : known.map(PartitionState::loss).orElse(RecordLoss.NONE);
+                : served.map(PartitionState::loss).orElse(RecordLoss.NONE);
         Optional<PartitionState> moving = continued().filter(state -> !outcome.isHeld());
         return new PartitionState(
                 outcome.isHeld() ? isr.stream().map(Replica::broker).toList() : assignment,

@@ -31,6 +31,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RebuildPlannerTest {
@@ -50,6 +52,7 @@ class RebuildPlannerTest {
     private Optional<ReplicaMetadata> saved = Optional.of(new ReplicaMetadata(TOPIC, STATE));
     private List<Inventory.Sample> samples = List.of();
     private Condition condition = Condition.INTACT;
+    private boolean knowsHolds = true;
 
     @Test
     void shouldPreferTheLaterEpochToTheLongerLog() {
@@ -251,6 +254,81 @@ class RebuildPlannerTest {
         assertEquals(List.of(ONE, TWO), state(plan).isr());
     }
 
+    /** A comparison of each epoch with every other one would take hours. */
+    @Test
+    @Tag("slow")
+    void shouldCompareLogsWithManyEpochs() {
+        EpochStart[] epochs =
+                IntStream.range(0, 200_000).mapToObj(i -> new EpochStart(i, i)).toArray(EpochStart[]::new);
+
+        Plan plan =
+                repair(running(1, List.of(), log(200_000, 0, epochs)), running(2, List.of(), log(200_000, 0, epochs)));
+
+        assertEquals(List.of(ONE, TWO), state(plan).isr());
+    }
+
+    @Test
+    void shouldKeepATopicWhoseDirectoriesAPowerFailureMayHaveRemoved() {
+        store.put(MetadataKeys.topic("t"), MetadataJson.encode(TOPIC));
+        store.put(STATE_KEY, MetadataJson.encode(STATE));
+        condition = Condition.UNFLUSHED_LOST;
+
+        assertEquals(0, state(plan(broker(1), broker(2))).loss().fromOffset());
+    }
+
+    @Test
+    void shouldWaitForAnAbsentBrokerIfAReporterCannotHoldPartitions() {
+        assertEquals(
+                Plan.Wait.BRIEFLY,
+                repair(running(1, List.of(), log(9, 9, FIRST))).awaits());
+        knowsHolds = false;
+        assertEquals(
+                Plan.Wait.INDEFINITELY,
+                repair(running(1, List.of(), log(9, 9, FIRST))).awaits());
+    }
+
+    @Test
+    void shouldDropTheTailOfAFormerLeaderOnlyIfTheAbsentReplicaCannotShareIt() {
+        PartitionState three =
+                PartitionState.initial(List.of(1, 2, 3), List.of(TWO, new Replica(3, 1)), 2, Durability.REPLICATED, 1);
+        saved = Optional.of(new ReplicaMetadata(TOPIC, three));
+        Inventory former = running(1, List.of(), log(45, 40, FIRST));
+        EpochStart next = new EpochStart(1, 40);
+
+        assertEquals(
+                List.of(TWO),
+                state(repair(former, running(2, List.of(), log(50, 50, FIRST, next))))
+                        .isr());
+        assertTrue(state(repair(former, running(2, List.of(), log(50, 40, FIRST, next))))
+                .repair()
+                .isSplit());
+    }
+
+    @Test
+    void shouldIgnoreTheDeletionsOfABrokerThatHasMissedARebuild() {
+        Inventory witness = new Inventory(
+                "cluster",
+                3,
+                1,
+                condition,
+                7,
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(ID.topicId()),
+                Optional.empty());
+        Inventory rebuilt = new Inventory(
+                "cluster", 2, 1, condition, 100_007, List.of(), List.of(), List.of(), List.of(), Optional.empty());
+        Inventory holder = broker(1, log(9, 9, FIRST));
+
+        assertTrue(plan(holder, witness).values().containsKey(MetadataKeys.tombstone(ID.topicId())));
+        assertTrue(plan(holder, witness, rebuilt).values().containsKey(STATE_KEY));
+    }
+
+    private Plan repair(Inventory... inventories) {
+        return RebuildPlanner.repair(List.of(inventories), store, Map.of(), 0);
+    }
+
     private LogSummary log(long end, long highWatermark, EpochStart... epochs) {
         return new LogSummary("t", ID, List.of(epochs), end, highWatermark, "", saved, samples);
     }
@@ -273,7 +351,7 @@ class RebuildPlannerTest {
     }
 
     private Inventory running(int id, List<Replica> seen, LogSummary log) {
-        Inventory.Memory memory = new Inventory.Memory(seen, 1, 1, true, true);
+        Inventory.Memory memory = new Inventory.Memory(seen, 1, 1, true, knowsHolds);
         return new Inventory(
                 "cluster",
                 id,

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -147,6 +148,45 @@ class RestoredStoreTest {
         followAdvice(alone, "--lost-broker 2");
         awaitRunning(alone);
         assertEquals(List.of("before"), read(alone, 1));
+    }
+
+    static Stream<String> decisions() {
+        return Stream.of(
+                        "topic elect-unclean t --accept-loss --brokers ADDRESS",
+                        "metadata rebuild --live --to URI --lost-broker 2 --accept-data-loss")
+                .skip(Boolean.getBoolean("tidemark.long") ? 0 : 1);
+    }
+
+    @ParameterizedTest
+    @MethodSource("decisions")
+    @Sampled
+    void shouldServeWithoutABrokerAndLetTheOperatorDecideItsPartitions(String command) throws IOException {
+        serve("etcd");
+        Broker first = start(1);
+        createTopic(first, "own", 1);
+        Broker second = start(2);
+        backUp();
+        createTopic(first, "t", 1, 2);
+        assertEquals(0, send(second, "before"));
+        second.close();
+        restartFrom("backup");
+
+        Supplier<String> health = () -> CommandRun.of("cluster", "describe", "--brokers", first.address())
+                .describe();
+        Machine.await(
+                "the reason",
+                WAIT,
+                () -> health.get().contains("t-0: the repair of the metadata waits for brokers [2]"),
+                health);
+        CommandRun run = CommandRun.of(
+                command.replace("ADDRESS", first.address()).replace("URI", uri).split(" ", -1));
+        assertEquals(0, run.exitCode(), run.describe());
+        assertEquals(1, send(first, "after"));
+        String registration = first.state().reason();
+        awaitRunning(start(2));
+
+        assertEquals(registration, first.state().reason());
+        assertEquals(List.of("before", "after"), read(first, 2));
     }
 
     /** Leaves the backup so far behind that the restored server does not catch up with what the broker has seen. */

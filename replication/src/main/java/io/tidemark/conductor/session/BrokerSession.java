@@ -732,6 +732,15 @@ public final class BrokerSession {
         backoff.reset();
         registration = now;
         events.registered(now);
+        // The watch may have reported a deletion before the reply came, as when a repair begins at this moment.
+        calls.then(
+                coordination.get(MetadataKeys.brokerId(profile.brokerId()), ReadMode.LINEARIZABLE),
+                found -> {
+                    if (now.equals(registration)) {
+                        ownKeySeen(found, Long.MAX_VALUE);
+                    }
+                },
+                events::attemptFailed);
     }
 
     private void commit(int current, Txn txn, Consumer<TxnResult> then) {

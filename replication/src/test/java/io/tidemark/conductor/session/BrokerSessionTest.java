@@ -379,6 +379,29 @@ class BrokerSessionTest {
     }
 
     @Test
+    void shouldNotRegisterIfARepairHasEndedSinceItsRead() {
+        cluster.put(MetadataKeys.brokerCheckpoint(1), "5");
+        Subject subject = new Subject(1, "storage-1");
+        subject.directory.saveMetadataCheckpoint(new MetadataCheckpoint(1, 5));
+        subject.beforeBegin = () -> cluster.put(MetadataKeys.brokerCheckpoint(1), "0");
+
+        cluster.await("the evidence", () -> subject.rollback != null);
+
+        assertEquals(List.of(), subject.registered);
+    }
+
+    @Test
+    void shouldFindThatItsRegistrationWasDeletedBeforeTheReplyCame() {
+        Subject subject = new Subject(1, "storage-1");
+        subject.beforeBegin = () -> cluster.faults().holdDeliveries(subject.client);
+        subject.onRegistered = () -> cluster.delete(MetadataKeys.brokerId(1));
+
+        cluster.await("the end of the incarnation", () -> !subject.lost.isEmpty());
+
+        assertTrue(subject.lost.get(0).startsWith("the registration was deleted"), subject.lost::toString);
+    }
+
+    @Test
     void shouldFailToStartWhenTheDirectoryBelongsToAnotherCluster() {
         cluster.put(MetadataKeys.CLUSTER_ID, "cluster-b");
         Subject subject = new Subject(1, "storage-1");
@@ -629,6 +652,7 @@ class BrokerSessionTest {
         private boolean mayResume;
         private final CompletableFuture<Boolean> refreshed = new CompletableFuture<>();
         private @Nullable Runnable beforeBegin;
+        private Runnable onRegistered = () -> {};
         /** The result of a probe; null if there is no reply. */
         private @Nullable Boolean isOtherServing = false;
 
@@ -744,6 +768,7 @@ class BrokerSessionTest {
         public void registered(Registration registration) {
             registered.add(registration);
             lostBefore.add(lost.size());
+            onRegistered.run();
         }
 
         @Override

@@ -4,6 +4,13 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
 
 import io.tidemark.client.internal.SteppedClient;
+import io.tidemark.controller.OfflineReason;
+import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.Key;
+import io.tidemark.image.TopicConfig;
+import io.tidemark.metadata.MetadataJson;
+import io.tidemark.partition.PartitionState;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -46,10 +53,11 @@ final class AbsenceScenarios {
         try (Absence run = new Absence()) {
             RollbackTopic topic = run.create("a", 2, 3, 1, 2);
             run.backUp();
+            run.broker(1).writeBack();
             run.third.kill();
             run.broker(1).powerFail();
             run.repair();
-            demand("C-10", topic.isHeld(), "waits: " + topic);
+            demand("C-10", topic.stateText().contains("may have lost power"), "waits: " + topic);
             run.bringBack();
             expectWhole(topic);
         }
@@ -85,7 +93,7 @@ final class AbsenceScenarios {
             run.repair();
             topic.commit(run.client);
             demand("C-10", topic.state().lossEpoch() < 0, "no loss yet: " + topic);
-            run.scenario.runFor(30 * SECOND_NS);
+
             run.bringBack();
             demand("C-10", topic.check().equals(Set.of("a-1")) && topic.hasStray(), "one record is set aside");
             demand("C-10", topic.state().lossFrom() == 1, "the offset of the loss: " + topic);
@@ -158,6 +166,44 @@ final class AbsenceScenarios {
             topic.commit(run.client);
             run.bringBack();
             demand("C-10", topic.check().equals(Set.of("a-1")) && topic.hasStray(), "one record is set aside");
+        }
+    }
+
+    /** Broker 3 still has its session, and sees a repaired state before it sees that its registration is gone. */
+    void shouldIgnoreTheStatesOfAMissedRepair() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = run.create("a", 1, 3);
+            RollbackTopic elsewhere = run.create("b", 1, 1);
+            run.leaveThirdAlone();
+            String repaired = elsewhere.stateText().replaceAll("Epoch\":\\d+", "Epoch\":100010");
+            StoreBackup store = StoreBackup.of(run.scenario.cluster);
+            store.entries()
+                    .computeIfPresent(
+                            Key.of(topic.statePath()),
+                            (key, old) -> new Entry(
+                                    key,
+                                    repaired.getBytes(StandardCharsets.UTF_8),
+                                    old.version(),
+                                    old.ownerSessionId()));
+            run.rules.restore(store);
+            run.scenario.runFor(2 * SECOND_NS);
+            demand("C-10", run.third.logs().contains("a-0"), "the log is kept");
+        }
+    }
+
+    void shouldWithdrawTheLossIfTheOnlyReplicaReturnsAfterTheConsent() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = run.create("a", 1, 3);
+            run.backUp();
+            run.third.kill();
+            run.repair();
+            RestoreFaults.decide(run.scenario.cluster, Set.of(3));
+            PartitionState state =
+                    MetadataJson.decodePartition("a", topic.stateText().getBytes(StandardCharsets.UTF_8));
+            String reason = OfflineReason.of(state, TopicConfig.DEFAULT, Map.of());
+            demand("L-20", reason.startsWith("waiting for brokers [3]"), reason);
+            run.bringBack();
+            expectWhole(topic);
         }
     }
 

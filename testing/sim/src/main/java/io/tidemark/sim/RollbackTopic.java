@@ -46,8 +46,12 @@ final class RollbackTopic {
         return scenario.cluster.store().text("/brokers/topics/" + name + "/topic");
     }
 
-    private String stateText() {
-        return scenario.cluster.store().text("/brokers/topics/" + name + "/" + id + "/partitions/0/state");
+    String statePath() {
+        return "/brokers/topics/" + name + "/" + id + "/partitions/0/state";
+    }
+
+    String stateText() {
+        return scenario.cluster.store().text(statePath());
     }
 
     boolean exists() {
