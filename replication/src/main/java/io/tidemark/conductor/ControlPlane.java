@@ -157,13 +157,11 @@ final class ControlPlane
 
     private MetadataApplier newMetadataApplier(int brokerId, MaintenanceAgent disk) {
         return new MetadataApplier(
-                state.view(),
+                state,
                 new StateReader(coordination, state.queue(), log::malformedValue),
                 roles,
                 new StrayLogReconciler(brokerId, coordination, calls, disk, roles, log),
-                new MovedReplicas(brokerId, coordination, calls, roles, log),
-                disk,
-                log);
+                new MovedReplicas(brokerId, coordination, calls, roles, log));
     }
 
     /** Starts a cycle: reads the clock, and handles queued commands and network events. */

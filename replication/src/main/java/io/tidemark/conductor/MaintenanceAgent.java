@@ -232,7 +232,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         });
     }
 
-    /** Saves the deletions before any log that is deleted later. A topic exists again if a repair missed its deletion. */
+    /** Saves deletions before their logs are deleted. A topic exists again if a repair missed its deletion. */
     void topicsSeen(List<UUID> deleted, List<TopicState> existing) {
         commands.execute(() -> {
             deleted.forEach(id -> areDeletionsUnsaved |= deletedTopics.add(id));

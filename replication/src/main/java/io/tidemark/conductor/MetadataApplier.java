@@ -38,20 +38,18 @@ final class MetadataApplier {
     private boolean isClosed;
 
     MetadataApplier(
-            ClusterView view,
+            ConductorState state,
             StateReader reader,
             RoleDriver roles,
             StrayLogReconciler strays,
-            MovedReplicas moved,
-            MaintenanceAgent disk,
-            ConductorEventLogger log) {
-        this.view = view;
+            MovedReplicas moved) {
+        this.view = state.view();
         this.reader = reader;
         this.roles = roles;
         this.strays = strays;
         this.moved = moved;
-        this.disk = disk;
-        this.log = log;
+        this.disk = state.context().maintenance();
+        this.log = state.log();
     }
 
     void begin(long nowNs) {

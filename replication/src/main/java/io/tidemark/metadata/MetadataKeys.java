@@ -26,7 +26,7 @@ public final class MetadataKeys {
     /** Holds a counter per broker that reveals a rollback of the store. */
     public static final Key BROKER_CHECKPOINTS = Key.of("/brokers/checkpoints");
 
-    /** Since the last repair: says for each broker in which round it has published its inventory, and in how many parts. */
+    /** Since the last repair: the round in which each broker has published its inventory, and the part count. */
     public static final Key REPORTS = Key.of("/brokers/reports");
 
     /** Since the last repair: the parts of the inventories. */

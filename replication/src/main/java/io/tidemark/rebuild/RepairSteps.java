@@ -214,7 +214,7 @@ public record RepairSteps(Store store, Entry marker) {
     /** Returns the inventories of this round, or all of them for an amendment. */
     private List<Inventory> inventories(StoreContents found) {
         Set<Integer> ofRound = brokersOfRound(reportsIn(found));
-        if (!marker.equals(found.entries().get(CLUSTER_ID)) || (isFenced() && ofRound.isEmpty())) {
+        if (!Objects.equals(marker, found.entries().get(CLUSTER_ID)) || (isFenced() && ofRound.isEmpty())) {
             throw new MoveFailure("no broker has reported yet, or the repair has advanced meanwhile: store=" + store
                     + ", clusterId=" + clusterId()
                     + "; start the brokers, and run the command again if they stay fenced");

@@ -104,7 +104,7 @@ final class TopicSurvey {
                 .map(ReplicaMetadata::topic);
     }
 
-    /** Adds the partitions that only a late broker knows. Its newer settings apply unless the topic was altered since. */
+    /** Adds a late broker's further partitions. Its newer settings apply unless the topic was altered since. */
     TopicState amend(TopicState current, int late) {
         TopicState own = saved(broker -> broker == late)
                 .max(Comparator.comparingInt(TopicState::revision))

@@ -172,9 +172,7 @@ final class SimRun {
         if (seed % 20 == 16 || seed % 20 == 17) {
             groups.start();
         }
-        cluster.runFor(FAULTS_NS);
-        RestoreFaults.awaitRepair(cluster);
-        cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
+        runFaults(cluster);
         converge(cluster, nemesis);
         if (retention != null && !faults.isEmpty()) {
             new RetentionMistakes(cluster, retention, seed).make();
@@ -207,6 +205,12 @@ final class SimRun {
         if (retention != null) {
             retention.finish();
         }
+    }
+
+    private static void runFaults(SimCluster cluster) {
+        cluster.runFor(FAULTS_NS);
+        RestoreFaults.awaitRepair(cluster);
+        cluster.await(LOAD_MAX_NS, () -> cluster.history().acks() >= ACKS_WANTED);
     }
 
     private static void allowMajority(SimCluster cluster) {
