@@ -6,7 +6,6 @@ import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationClosedException;
 import io.tidemark.coordination.Entry;
-import io.tidemark.coordination.Key;
 import io.tidemark.coordination.OutcomeUnknownException;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
@@ -14,19 +13,14 @@ import io.tidemark.coordination.SessionExpiredException;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
-import io.tidemark.move.Store;
-import io.tidemark.partition.StoreRollback;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -39,7 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the broker registered: opens a session, registers under a new incarnation, and starts over when either is lost.
- * After an outage, it resumes the incarnation that has kept serving instead (R10c). {@link State} advances in declaration order and returns to WAITING after a failure.
+ * After an outage, it resumes the incarnation that has kept serving instead (R10c).
+ * {@link State} advances in declaration order and returns to WAITING after a failure.
  *
  * <p>An existing registration is handled according to its owner. If this session owns it, a write with an unknown
  * outcome succeeded. If it was made from these same files, it is stale (this process holds the directory lock) and is
@@ -358,41 +353,8 @@ public final class BrokerSession {
                 failure -> failed(current, failure));
     }
 
-    private record Found(
-            Optional<Entry> clusterId,
-            Optional<Entry> broker,
-            Optional<Entry> incarnation,
-            Optional<Entry> controllerEpoch,
-            Optional<Entry> checkpoint,
-            long knownEpoch,
-            MetadataCheckpoint knownCheckpoint,
-            Optional<String> lostState) {}
-
     private void read(int current, Session with) {
-        // Taken before the reads: a value that the broker learns later may be newer than their results.
-        long knownEpoch = directory.controllerEpoch();
-        MetadataCheckpoint knownCheckpoint = directory.metadataCheckpoint();
-        List<CompletableFuture<Optional<Entry>>> reads = new ArrayList<>();
-        for (Key key : List.of(
-                MetadataKeys.CLUSTER_ID,
-                MetadataKeys.brokerId(profile.brokerId()),
-                MetadataKeys.brokerIncarnation(profile.brokerId()),
-                MetadataKeys.CONTROLLER_EPOCH,
-                MetadataKeys.brokerCheckpoint(profile.brokerId()))) {
-            reads.add(coordination.get(key, ReadMode.LINEARIZABLE).toCompletableFuture());
-        }
-        CompletionStage<Found> all = CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
-                .thenCombine(
-                        events.findLostState(),
-                        (done, lostState) -> new Found(
-                                reads.get(0).join(),
-                                reads.get(1).join(),
-                                reads.get(2).join(),
-                                reads.get(3).join(),
-                                reads.get(4).join(),
-                                knownEpoch,
-                                knownCheckpoint,
-                                lostState));
+        var all = RegistrationKeys.read(coordination, directory, profile.brokerId(), events::findLostState);
         then(current, all, found -> decide(current, with, found));
     }
 
@@ -408,7 +370,7 @@ public final class BrokerSession {
                 failure -> failed(current, failure));
     }
 
-    private void decide(int current, Session with, Found found) {
+    private void decide(int current, Session with, RegistrationKeys found) {
         if (found.clusterId().isEmpty() && directory.clusterId().isPresent()) {
             awaitOwnCluster(
                     current,
@@ -448,7 +410,8 @@ public final class BrokerSession {
             return;
         }
         try {
-            Optional<String> evidence = Optional.ofNullable(rollbackOf(found)).or(found::lostState);
+            Optional<String> evidence =
+                    Optional.ofNullable(found.rollback(profile)).or(found::lostState);
             if (evidence.isPresent() || MetadataJson.isAbsenceMark(found.checkpoint())) {
                 beginRepair(current, clusterId, evidence, found.broker());
                 return;
@@ -485,21 +448,6 @@ public final class BrokerSession {
                 .map(known -> "data directory belongs to another cluster: dataDirectory=" + profile.dataDirectory()
                         + ", directoryClusterId=" + known + ", storeClusterId=" + clusterId
                         + "; check the coordination URI and its path, or use another data directory");
-    }
-
-    private @Nullable String rollbackOf(Found found) {
-        long epoch = MetadataJson.numberOf(found.controllerEpoch());
-        if (epoch < found.knownEpoch()) {
-            return StoreRollback.message("key=" + MetadataKeys.CONTROLLER_EPOCH + ", storeEpoch=" + epoch
-                    + ", directoryEpoch=" + found.knownEpoch() + ", dataDirectory=" + profile.dataDirectory());
-        }
-        MetadataCheckpoint saved = found.knownCheckpoint();
-        int id = profile.brokerId();
-        // A rebuilt store has no checkpoints. Nor does a backup from before the first one, whose incarnation is lower.
-        return found.checkpoint().isPresent()
-                ? RollbackDetector.compare(MetadataKeys.brokerCheckpoint(id), found.checkpoint(), saved.sequence())
-                : RollbackDetector.compare(
-                        MetadataKeys.brokerIncarnation(id), found.incarnation(), saved.incarnation());
     }
 
     private void obey(int current, StoreMarker marker) {
@@ -568,7 +516,7 @@ public final class BrokerSession {
         commit(current, Txn.builder().create(MetadataKeys.CLUSTER_ID, value).build(), result -> read(current, with));
     }
 
-    private void resolveExisting(int current, Session with, String clusterId, Found found) {
+    private void resolveExisting(int current, Session with, String clusterId, RegistrationKeys found) {
         Entry entry = found.broker().orElseThrow();
         BrokerRegistration other = MetadataJson.decodeBroker(entry.key().path(), entry.value());
         if (entry.isOwnedBy(with) && state == State.RESUMING) {
@@ -658,29 +606,16 @@ public final class BrokerSession {
                 + ", dataDirectory=" + profile.dataDirectory();
     }
 
-    /** Also ends the controller's term, because a write in flight may rely on this broker's absence. */
-    private void resume(int current, Session with, BrokerRegistration broker, Found found) {
+    private void resume(int current, Session with, BrokerRegistration broker, RegistrationKeys found) {
         state = State.RESUMING;
         then(current, coordination.get(MetadataKeys.CONTROLLER, ReadMode.LINEARIZABLE), controller -> {
-            Txn.Builder txn = registrationOf(broker, with, found.incarnation());
-            byte[] epoch = MetadataJson.encodeNumber(MetadataJson.numberOf(found.controllerEpoch()) + 1);
-            Store.put(
-                    txn,
-                    MetadataKeys.CONTROLLER_EPOCH,
-                    epoch,
-                    found.controllerEpoch().orElse(null));
-            controller.ifPresent(key -> txn.delete(key.key(), key.version()));
+            Txn.Builder txn = found.resumptionOf(broker, with, controller);
             commit(current, txn.build(), result -> read(current, with));
         });
     }
 
-    private Txn.Builder registrationOf(BrokerRegistration broker, Session with, Optional<Entry> counter) {
-        byte[] count = MetadataJson.encodeNumber(broker.incarnation());
-        return Store.put(Txn.builder(), MetadataKeys.brokerIncarnation(broker.broker()), count, counter.orElse(null))
-                .createEphemeral(MetadataKeys.brokerId(broker.broker()), MetadataJson.encode(broker), with);
-    }
-
-    private void begin(int current, Session with, String clusterId, long incarnation, long checkpoint, Found found) {
+    private void begin(
+            int current, Session with, String clusterId, long incarnation, long checkpoint, RegistrationKeys found) {
         firstIncarnation = Math.min(firstIncarnation, incarnation);
         // A checkpoint is saved after the store has it, so a crash can miss one.
         boolean missedCheckpoints = checkpoint > found.knownCheckpoint().sequence() + 1;
@@ -700,17 +635,15 @@ public final class BrokerSession {
                 });
     }
 
-    private void register(int current, Session with, String clusterId, BrokerRegistration broker, Found found) {
+    private void register(
+            int current, Session with, String clusterId, BrokerRegistration broker, RegistrationKeys found) {
         endLapse("the coordination service is reachable again, starting a new incarnation: incarnation="
                 + broker.incarnation());
         if (current != attempt) {
             return;
         }
-        Txn.Builder txn = registrationOf(broker, with, found.incarnation());
-        // A repair that has ended since the read has changed this key.
-        found.checkpoint().ifPresent(checkpoint -> txn.check(checkpoint.key(), checkpoint.version()));
         directory.controllerEpochSeen(MetadataJson.numberOf(found.controllerEpoch()));
-        commit(current, txn.build(), result -> {
+        commit(current, found.registrationOf(broker, with).build(), result -> {
             if (result instanceof TxnResult.Committed committed) {
                 registeredAs(new Registration(
                         clusterId,

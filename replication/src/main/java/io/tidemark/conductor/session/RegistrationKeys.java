@@ -1,0 +1,98 @@
+package io.tidemark.conductor.session;
+
+import io.tidemark.coordination.Coordination;
+import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.Key;
+import io.tidemark.coordination.ReadMode;
+import io.tidemark.coordination.Session;
+import io.tidemark.coordination.Txn;
+import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.MetadataCheckpoint;
+import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.move.Store;
+import io.tidemark.partition.StoreRollback;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** What a broker reads before it registers, and the writes that are conditional on it. */
+record RegistrationKeys(
+        Optional<Entry> clusterId,
+        Optional<Entry> broker,
+        Optional<Entry> incarnation,
+        Optional<Entry> controllerEpoch,
+        Optional<Entry> checkpoint,
+        long knownEpoch,
+        MetadataCheckpoint knownCheckpoint,
+        Optional<String> lostState) {
+
+    static CompletionStage<RegistrationKeys> read(
+            Coordination coordination,
+            BrokerDirectory directory,
+            int brokerId,
+            Supplier<CompletionStage<Optional<String>>> findLostState) {
+        // Taken before the reads: a value that the broker learns later may be newer than their results.
+        long knownEpoch = directory.controllerEpoch();
+        MetadataCheckpoint knownCheckpoint = directory.metadataCheckpoint();
+        List<CompletableFuture<Optional<Entry>>> reads = new ArrayList<>();
+        for (Key key : List.of(
+                MetadataKeys.CLUSTER_ID,
+                MetadataKeys.brokerId(brokerId),
+                MetadataKeys.brokerIncarnation(brokerId),
+                MetadataKeys.CONTROLLER_EPOCH,
+                MetadataKeys.brokerCheckpoint(brokerId))) {
+            reads.add(coordination.get(key, ReadMode.LINEARIZABLE).toCompletableFuture());
+        }
+        return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+                .thenCombine(
+                        findLostState.get(),
+                        (done, lostState) -> new RegistrationKeys(
+                                reads.get(0).join(),
+                                reads.get(1).join(),
+                                reads.get(2).join(),
+                                reads.get(3).join(),
+                                reads.get(4).join(),
+                                knownEpoch,
+                                knownCheckpoint,
+                                lostState));
+    }
+
+    @Nullable
+    String rollback(BrokerProfile profile) {
+        long epoch = MetadataJson.numberOf(controllerEpoch);
+        if (epoch < knownEpoch) {
+            return StoreRollback.message("key=" + MetadataKeys.CONTROLLER_EPOCH + ", storeEpoch=" + epoch
+                    + ", directoryEpoch=" + knownEpoch + ", dataDirectory=" + profile.dataDirectory());
+        }
+        MetadataCheckpoint saved = knownCheckpoint;
+        int id = profile.brokerId();
+        // A rebuilt store has no checkpoints. Nor does a backup from before the first one, whose incarnation is lower.
+        return checkpoint.isPresent()
+                ? RollbackDetector.compare(MetadataKeys.brokerCheckpoint(id), checkpoint, saved.sequence())
+                : RollbackDetector.compare(MetadataKeys.brokerIncarnation(id), incarnation, saved.incarnation());
+    }
+
+    Txn.Builder registrationOf(BrokerRegistration broker, Session with) {
+        byte[] count = MetadataJson.encodeNumber(broker.incarnation());
+        Txn.Builder txn = Store.put(
+                        Txn.builder(), MetadataKeys.brokerIncarnation(broker.broker()), count, incarnation.orElse(null))
+                .createEphemeral(MetadataKeys.brokerId(broker.broker()), MetadataJson.encode(broker), with);
+        // A repair that has ended since the read has changed this key.
+        checkpoint.ifPresent(read -> txn.check(read.key(), read.version()));
+        return txn;
+    }
+
+    /** Also ends the controller's term, because a write in flight may rely on this broker's absence. */
+    Txn.Builder resumptionOf(BrokerRegistration broker, Session with, Optional<Entry> controller) {
+        Txn.Builder txn = registrationOf(broker, with);
+        byte[] epoch = MetadataJson.encodeNumber(MetadataJson.numberOf(controllerEpoch) + 1);
+        Store.put(txn, MetadataKeys.CONTROLLER_EPOCH, epoch, controllerEpoch.orElse(null));
+        controller.ifPresent(key -> txn.delete(key.key(), key.version()));
+        return txn;
+    }
+}
