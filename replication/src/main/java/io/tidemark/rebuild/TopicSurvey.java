@@ -161,7 +161,7 @@ final class TopicSurvey {
                     + ", minIsr=" + topic.minIsr() + ", durability=" + topic.durability()
                     + stored.map(old -> ", settingsInStore=" + old.config().toMap())
                             .orElse("")
-                    + "; correct the settings with 'tidemark topic alter'");
+                    + "; correct the settings with 'tidemark topic alter', unless a broker with its logs returns");
         }
         return topic;
     }

@@ -178,6 +178,7 @@ class RestoredStoreTest {
                 WAIT,
                 () -> health.get().contains("t-0: the repair of the metadata waits for brokers [2]"),
                 health);
+        assertTrue(first.health().reason().contains("'tidemark topic describe t'"), first.health()::reason);
         CommandRun run = CommandRun.of(
                 command.replace("ADDRESS", first.address()).replace("URI", uri).split(" ", -1));
         assertEquals(0, run.exitCode(), run.describe());

@@ -21,6 +21,7 @@ record UnwritableTopics(List<String> names, String clause) {
         boolean isOutage = conductor.lease().isLapsed();
         List<Integer> silent = conductor.silentInOutage();
         TreeSet<String> all = new TreeSet<>();
+        TreeSet<String> held = new TreeSet<>();
         image.forEachPartition((id, known) -> image.topic(id.topicId()).ifPresent(topic -> {
             PartitionState state = known.state();
             boolean needsLease = !LeaseRule.hasEnoughFollowers(state)
@@ -29,11 +30,18 @@ record UnwritableTopics(List<String> names, String clause) {
             if (!state.hasMinIsr() || image.offlineReasons().containsKey(id) || (isOutage && needsLease)) {
                 all.add(topic.name());
             }
+            if (state.repair().isHeld()) {
+                held.add(topic.name());
+            }
         }));
         List<String> names = all.stream().limit(NAMES_MAX).toList();
         String advice = isOutage
                 ? "restore the connection to the coordination store"
                 : "start the missing brokers, or lower min.isr if the partition has a leader";
+        if (!isOutage && !held.isEmpty()) {
+            advice = "the repair of the metadata waits, and 'tidemark topic describe " + held.first()
+                    + "' says for what";
+        }
         String clause = "; topics reject writes because too few replicas are in sync: count=" + all.size() + ", topics="
                 + names + (silent.isEmpty() ? "" : ", unreachable brokers=" + silent) + "; " + advice;
         return new UnwritableTopics(names, all.isEmpty() ? "" : clause);
