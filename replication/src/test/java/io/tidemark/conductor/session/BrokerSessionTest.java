@@ -143,7 +143,7 @@ class BrokerSessionTest {
                 0,
                 0,
                 FileNames.CASE_SENSITIVE);
-        subject.beforeBegin = () ->
+        subject.directory.beforeBegin = () ->
                 cluster.put(MetadataKeys.brokerId(1), new String(MetadataJson.encode(winner), StandardCharsets.UTF_8));
 
         cluster.await("rejected", () -> subject.rejected != null);
@@ -383,7 +383,7 @@ class BrokerSessionTest {
         cluster.put(MetadataKeys.brokerCheckpoint(1), "5");
         Subject subject = new Subject(1, "storage-1");
         subject.directory.saveMetadataCheckpoint(new MetadataCheckpoint(1, 5));
-        subject.beforeBegin = () -> cluster.put(MetadataKeys.brokerCheckpoint(1), "0");
+        subject.directory.beforeBegin = () -> cluster.put(MetadataKeys.brokerCheckpoint(1), "0");
 
         cluster.await("the evidence", () -> subject.rollback != null);
 
@@ -393,7 +393,7 @@ class BrokerSessionTest {
     @Test
     void shouldFindThatItsRegistrationWasDeletedBeforeTheReplyCame() {
         Subject subject = new Subject(1, "storage-1");
-        subject.beforeBegin = () -> cluster.faults().holdDeliveries(subject.client);
+        subject.directory.beforeBegin = () -> cluster.faults().holdDeliveries(subject.client);
         subject.onRegistered = () -> cluster.delete(MetadataKeys.brokerId(1));
 
         cluster.await("the end of the incarnation", () -> !subject.lost.isEmpty());
@@ -560,7 +560,7 @@ class BrokerSessionTest {
         assertEquals(1, subject.lapsed.size());
         assertTrue(subject.failures.size() >= 3);
 
-        subject.beforeBegin = () -> assertEquals(List.of(), subject.lost);
+        subject.directory.beforeBegin = () -> assertEquals(List.of(), subject.lost);
         cluster.faults().heal(subject.client);
         cluster.await("registered again", () -> subject.registered.size() == 2);
 
@@ -623,7 +623,7 @@ class BrokerSessionTest {
     void shouldTakeTheNextNumberWhenTheCounterMovedMeanwhile() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         Subject subject = new Subject(1, "storage-1");
-        subject.beforeBegin = () -> cluster.put(MetadataKeys.brokerIncarnation(1), "41");
+        subject.directory.beforeBegin = () -> cluster.put(MetadataKeys.brokerIncarnation(1), "41");
 
         cluster.await("registered", () -> subject.registered.size() == 1);
 
@@ -651,7 +651,6 @@ class BrokerSessionTest {
         private String waiting = "";
         private boolean mayResume;
         private final CompletableFuture<Boolean> refreshed = new CompletableFuture<>();
-        private @Nullable Runnable beforeBegin;
         private Runnable onRegistered = () -> {};
         /** The result of a probe; null if there is no reply. */
         private @Nullable Boolean isOtherServing = false;
@@ -670,7 +669,7 @@ class BrokerSessionTest {
             session = new BrokerSession(
                     client,
                     new CoordinationCalls(queue),
-                    watchedDirectory(),
+                    directory,
                     new BrokerProfile(
                             broker,
                             "10.0.0." + broker,
@@ -709,59 +708,6 @@ class BrokerSessionTest {
                 }
             });
             cluster.onTick(session::tick);
-        }
-
-        /** Wraps the directory to run the test's hook when an incarnation begins. */
-        private BrokerDirectory watchedDirectory() {
-            return new BrokerDirectory() {
-                @Override
-                public MetadataCheckpoint metadataCheckpoint() {
-                    return directory.metadataCheckpoint();
-                }
-
-                @Override
-                public void saveMetadataCheckpoint(MetadataCheckpoint next) {
-                    directory.saveMetadataCheckpoint(next);
-                }
-
-                @Override
-                public Optional<String> clusterId() {
-                    return directory.clusterId();
-                }
-
-                @Override
-                public long incarnation() {
-                    return directory.incarnation();
-                }
-
-                @Override
-                public boolean mayBeCopy() {
-                    return directory.mayBeCopy();
-                }
-
-                @Override
-                public CompletionStage<Kept> beginIncarnation(String id, long incarnation, boolean missedCheckpoints) {
-                    Runnable action = beforeBegin;
-                    beforeBegin = null;
-                    Optional.ofNullable(action).ifPresent(Runnable::run);
-                    return directory.beginIncarnation(id, incarnation, missedCheckpoints);
-                }
-
-                @Override
-                public CompletionStage<Void> recordLoss() {
-                    return directory.recordLoss();
-                }
-
-                @Override
-                public long controllerEpoch() {
-                    return directory.controllerEpoch();
-                }
-
-                @Override
-                public void controllerEpochSeen(long epoch) {
-                    directory.controllerEpochSeen(epoch);
-                }
-            };
         }
 
         @Override

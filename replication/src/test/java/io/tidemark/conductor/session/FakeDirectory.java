@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /** An in-memory {@link BrokerDirectory}. */
 final class FakeDirectory implements BrokerDirectory {
+    /** Runs once, when the next incarnation begins. */
+    Runnable beforeBegin = () -> {};
+
     Optional<String> cluster = Optional.empty();
     long epoch = -1;
     MetadataCheckpoint checkpoint = MetadataCheckpoint.NONE;
@@ -31,6 +34,9 @@ final class FakeDirectory implements BrokerDirectory {
 
     @Override
     public CompletionStage<Kept> beginIncarnation(String clusterId, long newIncarnation, boolean missedCheckpoints) {
+        Runnable action = beforeBegin;
+        beforeBegin = () -> {};
+        action.run();
         if (failure != null) {
             return CompletableFuture.failedStage(failure);
         }
