@@ -259,8 +259,8 @@ final class StoreRepair {
 
         private CompletableFuture<?> end() {
             run = null;
-            reason = "";
-            logged = "";
+            report("the broker is registering again; if that takes long, check its disk space and its log");
+            logged = reason;
             LOG.info("Broker {} registers again, because its coordination store is no longer being repaired", brokerId);
             return completedFuture(true);
         }
@@ -328,7 +328,8 @@ final class StoreRepair {
             }
             if (!result.missing().isEmpty()) {
                 return "brokers " + result.missing()
-                        + "; start them with this release, or read their logs; if they are gone, " + advice(flags);
+                        + "; start them or read their logs, and upgrade any broker of 0.6; if they are gone, "
+                        + advice(flags);
             }
             return "consent, because acknowledged records may be lost: risks="
                     + result.risks().size() + " "

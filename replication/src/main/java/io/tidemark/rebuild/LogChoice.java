@@ -26,7 +26,7 @@ final class LogChoice {
     private final Optional<PartitionState> known;
     private final long copiesMin;
     private final boolean canSplit;
-    private final Map<LogSummary, Map<LogSummary, Long>> sharedEnds = new IdentityHashMap<>();
+    private final IdentityHashMap<LogSummary, IdentityHashMap<LogSummary, Long>> sharedEnds = new IdentityHashMap<>();
 
     /** The logs of the stored ISR and ELR, if enough other logs exist to have committed records without them. */
     private final List<LogSummary> side;

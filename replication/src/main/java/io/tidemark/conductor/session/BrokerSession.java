@@ -392,8 +392,7 @@ public final class BrokerSession {
             failed(current, new ConnectionLostException(marker.get().problem()));
             return;
         }
-        Optional<String> foreign =
-                foreignProblem(StoreMarker.clusterIdOf(found.clusterId().get()));
+        Optional<String> foreign = found.foreignProblem(directory, profile);
         if (foreign.isPresent()) {
             // The command replaces a repair that was started with a mistyped id.
             awaitOwnCluster(
@@ -423,13 +422,13 @@ public final class BrokerSession {
             long counted = MetadataJson.numberOf(found.incarnation());
             // A lost registration request has already used an incarnation in the directory.
             long incarnation = Math.max(counted, directory.incarnation()) + 1;
-            long checkpoint = MetadataJson.numberOf(found.checkpoint());
+
             prepare(current, counted, () -> {
                 BrokerRegistration old = resumable;
                 if (old != null && old.incarnation() == counted && incarnation == counted + 1 && events.mayResume()) {
                     resume(current, with, old, found);
                 } else {
-                    begin(current, with, clusterId, incarnation, checkpoint, found);
+                    begin(current, with, clusterId, incarnation, found);
                 }
             });
         } catch (MetadataFormatException broken) {
@@ -439,15 +438,6 @@ public final class BrokerSession {
                 reject("the coordination service holds a value that cannot be read: " + broken.getMessage());
             }
         }
-    }
-
-    private Optional<String> foreignProblem(String clusterId) {
-        return directory
-                .clusterId()
-                .filter(known -> !known.equals(clusterId))
-                .map(known -> "data directory belongs to another cluster: dataDirectory=" + profile.dataDirectory()
-                        + ", directoryClusterId=" + known + ", storeClusterId=" + clusterId
-                        + "; check the coordination URI and its path, or use another data directory");
     }
 
     private void obey(int current, StoreMarker marker) {
@@ -614,13 +604,11 @@ public final class BrokerSession {
         });
     }
 
-    private void begin(
-            int current, Session with, String clusterId, long incarnation, long checkpoint, RegistrationKeys found) {
+    private void begin(int current, Session with, String clusterId, long incarnation, RegistrationKeys found) {
         firstIncarnation = Math.min(firstIncarnation, incarnation);
-        // A checkpoint is saved after the store has it, so a crash can miss one.
-        boolean missedCheckpoints = checkpoint > found.knownCheckpoint().sequence() + 1;
+
         calls.then(
-                directory.beginIncarnation(clusterId, incarnation, missedCheckpoints),
+                directory.beginIncarnation(clusterId, incarnation, found.missedCheckpoints()),
                 kept -> {
                     if (current == attempt) {
                         register(current, with, clusterId, profile.at(incarnation, kept), found);

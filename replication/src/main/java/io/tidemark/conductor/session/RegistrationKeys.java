@@ -10,6 +10,7 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.StoreMarker;
 import io.tidemark.move.Store;
 import io.tidemark.partition.StoreRollback;
 import java.util.ArrayList;
@@ -75,6 +76,22 @@ record RegistrationKeys(
         return checkpoint.isPresent()
                 ? RollbackDetector.compare(MetadataKeys.brokerCheckpoint(id), checkpoint, saved.sequence())
                 : RollbackDetector.compare(MetadataKeys.brokerIncarnation(id), incarnation, saved.incarnation());
+    }
+
+    /** The store must have a cluster id. */
+    Optional<String> foreignProblem(BrokerDirectory directory, BrokerProfile profile) {
+        String stored = StoreMarker.clusterIdOf(clusterId.orElseThrow());
+        return directory
+                .clusterId()
+                .filter(known -> !known.equals(stored))
+                .map(known -> "data directory belongs to another cluster: dataDirectory=" + profile.dataDirectory()
+                        + ", directoryClusterId=" + known + ", storeClusterId=" + stored
+                        + "; check the coordination URI and its path, or use another data directory");
+    }
+
+    /** A checkpoint is saved after the store has it, so a crash can miss one. */
+    boolean missedCheckpoints() {
+        return MetadataJson.numberOf(checkpoint) > knownCheckpoint.sequence() + 1;
     }
 
     Txn.Builder registrationOf(BrokerRegistration broker, Session with) {
