@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,8 @@ public final class Fingerprint {
             mix(number.longValue());
         } else if (value instanceof Boolean || value instanceof Enum<?>) {
             mix(value.toString().hashCode());
+        } else if (value instanceof Optional<?> optional) {
+            take(optional.orElse(null));
         } else if (value instanceof List<?> list) {
             mix(list.size());
             list.forEach(this::take);
