@@ -69,7 +69,7 @@ public final class LiveMove {
                 .thenCompose(committed -> committed.isPresent()
                         ? finish(committed.get())
                         : abortOnFailure(() -> claim().thenCompose(done -> join())
-                                        .thenCompose(done -> freeze())
+                                        .thenCompose(done -> freeze().exceptionallyCompose(this::freezeAgain))
                                         .thenCompose(this::compare)
                                         .thenCompose(done -> commit()))
                                 .thenCompose(done -> finish(operation)));
@@ -199,6 +199,12 @@ public final class LiveMove {
             return write(Phase.FROZEN, StoreFence.mark(sourceKeys, sourceKeys, marker, MetadataKeys.CLUSTER_ID))
                     .thenApply(TxnResult.Committed::revision);
         });
+    }
+
+    /** The abort of an earlier attempt causes an election, which can change the epoch just after it was read. */
+    private CompletableFuture<Long> freezeAgain(Throwable failure) {
+        boolean isConflict = MoveFailure.origin(failure) instanceof MoveFailure;
+        return isConflict ? freeze() : CompletableFuture.failedFuture(failure);
     }
 
     private StoreMarker sourceMarker(StoreMarker.Kind kind) {

@@ -153,6 +153,8 @@ final class DiskScenariosTest {
         scenario.cluster.oracle().onDiskFault(full);
         scenario.cutFromCoordination(full);
         scenario.awaitOtherLeader(full);
+        // R10b ends the incarnation meanwhile. Resuming it would need no disk space.
+        scenario.runFor(Scenario.SECOND_NS);
         scenario.healCoordination(full);
         scenario.runFor(30 * Scenario.SECOND_NS);
         assertTrue(!full.hasFailed() && !scenario.isInSync(full));
