@@ -39,6 +39,9 @@ final class MachineScenarios {
         counter.awaitLeader();
         Increment late = counter.rules.start(former.lastTerm());
         former.submit(late, null);
+        // The last step replaces the first host, which may be this one.
+        former.resume();
+        counter.await("the result", former::isIdle);
         counter.finish();
         assertTrue(late.isRejected());
     }
