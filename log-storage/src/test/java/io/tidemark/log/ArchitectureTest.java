@@ -188,7 +188,7 @@ class ArchitectureTest {
                         "log.archive.upload", 34, "the steps of one protocol share package-private state"),
                 Limit.PACKAGE_SIZE.exempt("log.checkpoint", 33, "a flat list with one class for each small file"),
                 Limit.PACKAGE_SIZE.exempt("log.segment", 35, "mappings and their leases must stay package-private"),
-                Limit.PACKAGE_SIZE.exempt("log.store", 35, "the parts of one data directory are package-private"),
+                Limit.PACKAGE_SIZE.exempt("log.store", 39, "the parts of one data directory are package-private"),
                 Limit.MUTABLE_FIELDS.exempt("log.RecordCursor", 17, "a part would add a load to each record"));
     }
 }

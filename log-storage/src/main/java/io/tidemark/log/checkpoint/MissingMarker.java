@@ -46,18 +46,18 @@ public final class MissingMarker {
     /** Writes the marker on a best-effort basis and returns the exception to throw. */
     public static CorruptLogException reject(FileSystem fileSystem, Path directory, long found, long expected) {
         final Path path = LogFile.MISSING.in(directory);
-        final CorruptLogException rejection = new CorruptLogException(describe(directory, found, expected)
-                + "; restore them, or to continue with the remaining data, delete "
-                + path);
+        final String problem = describe(directory, found, expected);
         try {
             if (sizeBytes(fileSystem, directory) != expected) {
                 SmallFile.replaceSealed(fileSystem, path, BEGINNING + expected + "\n");
             }
         } catch (final IOException e) {
             // The log is rejected all the same, by this process at least.
-            rejection.addSuppressed(e);
+            return new CorruptLogException(problem, e);
         }
-        return rejection;
+        // A dry run writes no marker.
+        final String advice = "; restore them, or to continue with the remaining data, delete " + path;
+        return new CorruptLogException(fileSystem.exists(path) ? problem + advice : problem);
     }
 
     /** Removes the marker durably: the files are back. */

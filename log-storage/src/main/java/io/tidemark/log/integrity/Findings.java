@@ -6,6 +6,7 @@ import io.tidemark.log.SalvageReport.HiddenTransaction;
 import io.tidemark.log.SalvageReport.LostRange;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -101,10 +102,7 @@ public final class Findings {
 
     /** Returns an unused name for a corrupt file, and lists it as an original. */
     public Path originalOf(FileSystem fileSystem, Path file) {
-        Path original = file.resolveSibling(file.getFileName() + ".damaged");
-        for (int n = 2; fileSystem.exists(original); n++) {
-            original = file.resolveSibling(file.getFileName() + "." + n + ".damaged");
-        }
+        final Path original = LogFile.DAMAGED.unusedBeside(file, fileSystem::exists);
         if (originals.size() < ENTRIES_MAX) {
             originals.add(original);
         }

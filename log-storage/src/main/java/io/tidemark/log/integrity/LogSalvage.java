@@ -69,6 +69,10 @@ public final class LogSalvage {
         this.lostMarkers = new LostMarkers(log, logDir, findings, outcomes);
     }
 
+    public LogEvidence evidence() {
+        return evidence;
+    }
+
     /** Adds the problems of the segments to the findings, and returns whether there is anything to repair. */
     public boolean check(DeferredFileCleanup cleanup) throws IOException {
         final List<Long> bases = fileSystem.isDirectory(logDir.directory()) ? findSegments(cleanup) : new ArrayList<>();
@@ -119,11 +123,11 @@ public final class LogSalvage {
     private boolean hasNoBatch(long baseOffset) throws IOException {
         try (FileHandle file = fileSystem.open(fileOf(baseOffset), OpenMode.READ)) {
             final BatchSearch search = new BatchSearch(file, file.size());
-            final long dataEnd = search.dataEnd(0, false);
+
             // After a kill, even a torn write shows that the segments before it were complete.
             return evidence.lastStop() == LastStop.PROCESS_ENDED
-                    ? dataEnd == 0
-                    : search.at(0) == null && search.after(0, dataEnd, baseOffset, Long.MAX_VALUE) == null;
+                    ? search.dataEnd(0) == 0
+                    : !search.hasBatchFrom(0, baseOffset);
         }
     }
 

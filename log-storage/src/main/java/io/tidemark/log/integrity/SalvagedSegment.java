@@ -114,7 +114,7 @@ final class SalvagedSegment implements SegmentWalk.Sink {
         copy();
         target.force();
         // The unused rest of an active segment may be a large hole, but a batch also ends with a few zeros.
-        final long dataEnd = new BatchSearch(source, sourceSize).dataEnd(to, false);
+        final long dataEnd = new BatchSearch(source, sourceSize).dataEnd(to);
         skipTo(dataEnd == to ? to : Math.min(sourceSize, dataEnd + BatchDescriptor.HEADER_LENGTH));
         return unused;
     }

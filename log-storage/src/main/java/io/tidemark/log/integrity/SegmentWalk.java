@@ -148,7 +148,7 @@ final class SegmentWalk {
             throw unsupported.toException();
         }
         if (position >= dataEnd) {
-            dataEnd = search.dataEnd(position, !mayBeTorn);
+            dataEnd = search.dataEnd(position);
         }
         final Frame intact = search.after(position, dataEnd, expected, place.nextBase());
         if (intact == null && mayBeTorn) {
@@ -245,6 +245,6 @@ final class SegmentWalk {
     }
 
     private boolean isAtEnd(Frame batch) throws IOException {
-        return search.dataEnd(batch.end(), false) == batch.end();
+        return search.dataEnd(batch.end()) == batch.end();
     }
 }

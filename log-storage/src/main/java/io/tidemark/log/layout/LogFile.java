@@ -2,6 +2,8 @@ package io.tidemark.log.layout;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Every file of a data directory and of a log directory. The storage format describes their content. */
@@ -120,6 +122,14 @@ public enum LogFile {
         return null;
     }
 
+    /** The same for a name in a data directory. */
+    public static @Nullable LogFile inDataDirectory(String name) {
+        return Stream.of(values())
+                .filter(file -> file.place == Place.DATA_DIRECTORY && file.matches(name))
+                .findFirst()
+                .orElse(null);
+    }
+
     /** Returns the name, or the suffix if the name starts with an offset or another name. */
     public String text() {
         return text;
@@ -159,5 +169,14 @@ public enum LogFile {
     /** Returns the path of another file with this suffix added. */
     public Path beside(Path file) {
         return file.resolveSibling(file.getFileName() + text);
+    }
+
+    /** Like {@link #beside}, with a number before the suffix if that path is taken. */
+    public Path unusedBeside(Path file, Predicate<Path> isTaken) {
+        Path path = beside(file);
+        for (int n = 2; isTaken.test(path); n++) {
+            path = file.resolveSibling(file.getFileName() + "." + n + text);
+        }
+        return path;
     }
 }

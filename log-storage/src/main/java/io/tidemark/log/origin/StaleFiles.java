@@ -1,12 +1,10 @@
 package io.tidemark.log.origin;
 
-import io.tidemark.log.LogConfig;
 import io.tidemark.log.checkpoint.FileIdentity;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.MergeMarker;
-import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,6 +15,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,19 +30,22 @@ import org.jspecify.annotations.Nullable;
 public record StaleFiles(Set<Path> segments, Set<Path> others, boolean isUnconfirmed) {
     public static final StaleFiles NONE = new StaleFiles(Set.of(), Set.of(), false);
 
-    /**
-     * Changes no file.
-     *
-     * @param isReplica whether a leader can replace the log, so that it is only searched after a clean close
-     */
-    public static StaleFiles find(SegmentDirectory logDir, LogOrigin origin, boolean isReplica) throws IOException {
-        if (isReplica && origin.store().closedBytes() == 0) {
-            return NONE;
-        }
+    /** Changes no file. */
+    public static StaleFiles inStandaloneLog(SegmentDirectory logDir, LogOrigin origin) throws IOException {
+        return outside(chain -> true, logDir, origin);
+    }
+
+    /** A leader can replace a replica, so only the chain of a clean close counts. Changes no file. */
+    public static StaleFiles inReplica(SegmentDirectory logDir, LogOrigin origin) throws IOException {
+        return origin.store().closedBytes() == 0 ? NONE : outside(SegmentChain.Result::isRecorded, logDir, origin);
+    }
+
+    private static StaleFiles outside(
+            Predicate<SegmentChain.Result> isUsable, SegmentDirectory logDir, LogOrigin origin) throws IOException {
         final List<Path> entries = logDir.fileSystem().list(logDir.directory());
         final NavigableMap<Long, CandidateSegment> files = SegmentChain.filesIn(logDir, entries, origin);
         final SegmentChain.@Nullable Result chain = files.isEmpty() ? null : new SegmentChain(files, origin).find();
-        if (chain == null || (isReplica && !chain.isRecorded())) {
+        if (chain == null || !isUsable.test(chain)) {
             return NONE;
         }
         // Whether all records of each stale segment were deleted.
@@ -121,18 +123,10 @@ public record StaleFiles(Set<Path> segments, Set<Path> others, boolean isUnconfi
                 + " each other from the log start, and rename the others";
     }
 
-    /** The same for a caller that has not opened the data directory. */
+    /** Finds them for a caller that has not opened the data directory. */
     public static StaleFiles find(FileSystem fileSystem, Path logDirectory, LogOrigin origin) throws IOException {
-        final LogConfig config = LogConfig.defaults();
-        return find(
-                new SegmentDirectory(
-                        fileSystem,
-                        logDirectory,
-                        new MappingCache(1, 0, false),
-                        config.indexBytes(),
-                        config.indexIntervalBytes()),
-                origin,
-                origin.store().state().incarnation() >= 0);
+        final SegmentDirectory logDir = SegmentDirectory.unmapped(fileSystem, logDirectory);
+        return origin.store().state().incarnation() >= 0 ? inReplica(logDir, origin) : inStandaloneLog(logDir, origin);
     }
 
     /**

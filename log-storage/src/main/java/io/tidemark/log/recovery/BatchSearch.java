@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * base offset, length, leader epoch and magic, which the checksum does not cover, may still be wrong. Not thread-safe.
  */
 public final class BatchSearch {
-    /** This many zero bytes end the data, unless more records are known to exist. The rest may be a huge hole. */
+    /** See {@link #tornEnd}. */
     private static final int ZEROS_MAX = 64 * 1024;
     /** A compressed stream may end with zero bytes. */
     private static final int TRAILING_ZEROS_MAX = 8;
@@ -101,11 +101,11 @@ public final class BatchSearch {
         final long rest = limit - position;
         if (rest < HEADER) {
             // The first bytes of any batch are zero.
-            return rest > BatchDescriptor.LENGTH_OVERHEAD && dataEnd(position, true) == position;
+            return rest > BatchDescriptor.LENGTH_OVERHEAD && dataEnd(position) == position;
         }
         return readHeader(position)
                 && BatchDescriptor.sizeInBytes(header, 0) <= rest
-                && dataEnd(limit - HEADER, true) == limit - HEADER;
+                && dataEnd(limit - HEADER) == limit - HEADER;
     }
 
     /**
@@ -196,13 +196,19 @@ public final class BatchSearch {
         return null;
     }
 
-    /**
-     * Returns the position behind the last byte from {@code from} on that is not zero.
-     *
-     * @param isExhaustive whether to look behind a long run of zeros
-     */
-    public long dataEnd(long from, boolean isExhaustive) throws IOException {
-        return window.dataEnd(from, isExhaustive ? Long.MAX_VALUE : ZEROS_MAX, Long.MAX_VALUE);
+    /** Whether an intact batch at or above an offset starts at a position or anywhere behind it. */
+    public boolean hasBatchFrom(long position, long offset) throws IOException {
+        return at(position) != null || after(position, dataEnd(position), offset, Long.MAX_VALUE) != null;
+    }
+
+    /** Returns the position behind the last byte from {@code from} on that is not zero. */
+    public long dataEnd(long from) throws IOException {
+        return window.dataEnd(from, Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+
+    /** The same for unflushed bytes. It stops at a long run of zeros, so that a restart does not read unused space. */
+    long tornEnd(long from) throws IOException {
+        return window.dataEnd(from, ZEROS_MAX, Long.MAX_VALUE);
     }
 
     /** Checks the batch whose header was read last, as if it had this size. */

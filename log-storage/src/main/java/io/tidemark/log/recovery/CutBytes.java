@@ -1,5 +1,6 @@
 package io.tidemark.log.recovery;
 
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
@@ -15,43 +16,65 @@ import java.util.List;
 /**
  * Keeps what recovery cuts off the only copy of a log. After a power failure, a torn tail cannot always be told from
  * corruption in the records that were flushed last. One file holds the bytes of the latest such recovery.
+ * Intact batches that a live copy has behind a hole get a file of their own, which is never replaced.
  */
 final class CutBytes {
 
     private static final int CHUNK_BYTES = 64 * 1024;
+    private static final String SALVAGE_ADVICE =
+            "; to keep them in the log, restore the copy again and run 'tidemark log salvage' before you open it";
 
     private CutBytes() {}
 
-    /** Copies the data of the first segment from {@code position} on, and that of the others. Warns if there is any. */
-    static void keep(SegmentDirectory logDir, List<FoundSegment> segments, int position, long endOffset)
+    /** Copies the data behind the valid part of the first segment, and that of the others. Warns if there is any. */
+    static void keep(SegmentDirectory logDir, List<FoundSegment> segments, long endOffset, long flushedOffset)
             throws IOException {
+        final FoundSegment first = segments.get(0);
+        final int position = first.validSize;
+        final boolean isFlushed = endOffset < flushedOffset;
         final FileSystem fileSystem = logDir.fileSystem();
         final long[] ends = new long[segments.size()];
         long total = -position;
+        boolean hasRecords = false;
         for (int i = 0; i < ends.length; i++) {
             try (FileHandle file = fileSystem.open(segments.get(i).path, OpenMode.READ)) {
-                ends[i] = new BatchSearch(file, segments.get(i).size).dataEnd(i == 0 ? position : 0, false);
+                final BatchSearch search = new BatchSearch(file, segments.get(i).size);
+                final int from = i == 0 ? position : 0;
+                ends[i] = isFlushed ? search.dataEnd(from) : search.tornEnd(from);
+                if (isFlushed && ends[i] > from && search.hasBatchFrom(from, endOffset)) {
+                    hasRecords = true;
+                    // A batch ends with a few zeros.
+                    ends[i] = Math.min(segments.get(i).size, ends[i] + BatchDescriptor.HEADER_LENGTH);
+                }
                 total += ends[i];
             }
         }
         if (total == 0) {
             return;
         }
-        final Path path = LogFile.CUT.in(logDir.directory());
-        String outcome = "the bytes are kept in " + path + " until the next such recovery";
+        final Path path = hasRecords
+                ? LogFile.DAMAGED.unusedBeside(first.path, fileSystem::exists)
+                : LogFile.CUT.in(logDir.directory());
+        String outcome =
+                "the bytes are kept in " + path + (hasRecords ? SALVAGE_ADVICE : " until the next such recovery");
         try (FileHandle target = fileSystem.open(path, OpenMode.CREATE)) {
             target.truncate(0);
             for (int i = 0; i < ends.length; i++) {
                 append(fileSystem, segments.get(i).path, i == 0 ? position : 0, ends[i], target);
             }
             target.force();
+            fileSystem.syncDirectory(logDir.directory());
         } catch (final NoSpaceException e) {
             fileSystem.delete(path);
+            if (hasRecords) {
+                throw e;
+            }
             outcome = "the disk is too full to keep the bytes";
         }
-        Warnings.ofLog("recovery cuts a torn tail that is not known to have been flushed: file=" + segments.get(0).path
-                + ", position=" + position + ", logEndOffset=" + endOffset + ", bytes=" + total + "; "
-                + outcome);
+        final String what =
+                hasRecords ? "intact batches that follow a hole" : "a torn tail that is not known to have been flushed";
+        Warnings.ofLog("recovery cuts " + what + ": file=" + first.path + ", position=" + position + ", logEndOffset="
+                + endOffset + ", bytes=" + total + "; " + outcome);
     }
 
     private static void append(FileSystem fileSystem, Path source, long from, long to, FileHandle target)

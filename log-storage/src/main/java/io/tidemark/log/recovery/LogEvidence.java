@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  * @param closedSizeBytes bytes that it had when it was closed, 0 if unknown
  * @param isImported whether it was written elsewhere and has not been opened here
  * @param hasFailed whether a write or fsync failed, after which the kernel may have dropped unflushed pages
- * @param isOnlyCopy whether no leader can replace what is missing
+ * @param reservedEnd no marker or empty segment may take the log end below this, because readers have seen those
+ *     offsets; -1 if a leader assigns them
+ * @param compactedEnd compaction cannot have left a gap above this before the last batch
  * @param mayBeReplaced whether another program may have replaced the files of its data directory
  * @param copied null unless the files were copied while the log ran. Then {@code flushedOffset} is that of the
  *     original, and this is what the bounds file says about the segments
@@ -34,13 +36,14 @@ public record LogEvidence(
         long closedSizeBytes,
         boolean isImported,
         boolean hasFailed,
-        boolean isOnlyCopy,
+        long reservedEnd,
+        long compactedEnd,
         boolean mayBeReplaced,
         @Nullable SegmentsHash copied) {
 
     /** A log that has just been created. */
     public static final LogEvidence NEW =
-            new LogEvidence(LastStop.PROCESS_ENDED, 0, 0, 0, false, 0, false, false, false, false, null);
+            new LogEvidence(LastStop.PROCESS_ENDED, 0, 0, 0, false, 0, false, false, 0, 0, false, null);
 
     public boolean isLiveCopy() {
         return copied != null;
@@ -49,22 +52,6 @@ public record LogEvidence(
     /** Whether the files have all that the log wrote to them, with or without an fsync. */
     boolean wasOnlyKilled() {
         return lastStop == LastStop.PROCESS_ENDED && !hasFailed && !isImported && !mayBeReplaced && !isLiveCopy();
-    }
-
-    /** Returns the evidence for a copy of a running log that is known to reach an offset. */
-    public LogEvidence endingAt(long endOffset) {
-        return new LogEvidence(
-                lastStop,
-                Math.min(recoveryPoint, endOffset),
-                Math.min(flushedOffset, endOffset),
-                logStart,
-                isStartRecorded,
-                closedSizeBytes,
-                isImported,
-                hasFailed,
-                isOnlyCopy,
-                mayBeReplaced,
-                copied);
     }
 
     /** Whether flushed records between the log start and a first segment with this base offset are missing. */
@@ -86,13 +73,12 @@ public record LogEvidence(
         }
         // A flush ends with a batch.
         final boolean crossesFlush = previousEnd < flushedOffset && lastOffset >= flushedOffset;
-        // The only copy appends without gaps, and compaction leaves its active segment alone.
-        final boolean mayBeCompacted = wasCompacted && (!isOnlyCopy || previousEnd < flushedOffset);
+        final boolean mayBeCompacted = wasCompacted && previousEnd < compactedEnd;
         return !crossesFlush && (mayBeCompacted || SegmentGaps.mayBeCopied(logDir.fileSystem(), logDir.directory()));
     }
 
     /** Whether a truncation marker is left from before the records that it would cut were flushed. */
     public boolean isStale(TruncationMarker mark, long fileSize, long nextBase) {
-        return isOnlyCopy && mark.sizeBytes() < fileSize && mark.endOffset() < Math.min(flushedOffset, nextBase);
+        return mark.sizeBytes() < fileSize && mark.endOffset() < Math.min(reservedEnd, nextBase);
     }
 }

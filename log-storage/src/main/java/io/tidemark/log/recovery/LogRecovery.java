@@ -4,7 +4,6 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.RecoveryReport;
 import io.tidemark.log.checkpoint.EpochHistory;
 import io.tidemark.log.checkpoint.LeaderEpochs;
-import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.SegmentsHash;
 import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.FileHandle;
@@ -25,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Recovers a log directory. After a clean shutdown only the headers after the last index entry are read. Otherwise a
  * {@link TailScan} finds the end; the log is truncated and flushed there, and later segments are removed from last to
- * first. No segment changes before all checks have passed. Single use, one thread.
+ * first. The caller runs {@link #findSegments}, {@link #check} and {@link #open}, with its own checks in between. No
+ * batch is removed before the last step. Single use, one thread.
  */
 public final class LogRecovery {
     private final SegmentDirectory logDir;
@@ -39,6 +39,12 @@ public final class LogRecovery {
     private final EpochHistory history;
     private final @Nullable LiveCopy copy;
     private final List<FoundSegment> found = new ArrayList<>();
+    /** Null if the log is as it was closed. */
+    private @Nullable TailScan scan;
+
+    private int firstScanned;
+    private int lastScanned;
+
     private @Nullable LogView begun;
     private long endOffset;
 
@@ -57,34 +63,67 @@ public final class LogRecovery {
     }
 
     /**
-     * Returns the offsets that a copy of a running log has, as its open would find them. Changes no segment.
+     * Finds the end of the log.
      *
-     * @throws CorruptLogException if the copy lacks more than records at its ends
+     * @throws CorruptLogException if the log has more than a torn tail, or lacks its first segment
      */
-    public Range checkCopy() throws IOException {
-        findSegments();
+    public void check() throws IOException {
         if (found.isEmpty()) {
-            lostOffsets(startOffset);
-            return new Range(startOffset, startOffset);
+            return;
         }
-        final TailScan scan = new TailScan(logDir, evidence, found, copy);
-        final FoundSegment last = found.get(scanFrom(firstToScan(), scan));
-        final long start = Math.max(startOffset, found.get(0).baseOffset);
-        return new Range(start, Math.max(start, Math.max(scan.batchesEnd(), last.baseOffset)));
+        if (evidence.lacksStart(found.get(0).baseOffset)) {
+            throw missing(startOffset, found.get(0).baseOffset);
+        }
+        if (lastStop == LastStop.CLEAN && findClosedEnd()) {
+            return;
+        }
+        final TailScan tail = new TailScan(logDir, evidence, found, copy);
+        scan = tail;
+        firstScanned = firstToScan();
+        lastScanned = tail.run(firstScanned);
+        endOffset = tail.batchesEnd();
+        if (copy != null) {
+            copy.requireEveryKey(found.subList(0, lastScanned + 1), endOffset);
+        }
     }
 
-    /** The offsets from {@code startOffset} up to {@code endOffset}, exclusive. */
-    public record Range(long startOffset, long endOffset) {}
+    /** Counts the flushed offsets behind the end, which a crash cannot explain. */
+    public long lostOffsets() {
+        // An empty last segment shows that the log had reached its base offset.
+        final long end = scan == null ? endOffset : Math.max(endOffset, found.get(lastScanned).baseOffset);
+        return Math.max(0, evidence.flushedOffset() - Math.max(startOffset, end));
+    }
 
-    /**
-     * Opens the log.
-     *
-     * @throws CorruptLogException if it has more than a torn tail, or is the only copy and lacks flushed records
-     */
+    public void requireFlushedEnd() {
+        if (lostOffsets() > 0) {
+            throw missing(evidence.flushedOffset() - lostOffsets(), evidence.flushedOffset());
+        }
+    }
+
+    /** Throws if the open would lose records that only a leader could replace. A live copy may lack its last ones. */
+    public void requireFlushedRecords() {
+        if (copy == null || found.isEmpty()) {
+            requireFlushedEnd();
+        }
+        if (scan != null) {
+            scan.requireNoRaisedEpoch();
+            probeUnscanned(firstScanned);
+        }
+    }
+
+    /** Saves what {@link #open} will cut off. */
+    public void keepCutBytes() throws IOException {
+        if (scan != null) {
+            files.deleteLeftOvers();
+            CutBytes.keep(logDir, found.subList(lastScanned, found.size()), endOffset, evidence.flushedOffset());
+        }
+    }
+
+    /** Cuts the log at the end that {@link #check} has found, and opens it. */
     public RecoveredLog open() throws IOException {
         boolean isOpen = false;
         try {
-            final RecoveredLog log = openFound();
+            final RecoveredLog log = scan != null ? recover(scan) : found.isEmpty() ? openEmpty() : openCleanly();
             files.deleteLeftOvers();
             isOpen = true;
             return log;
@@ -96,27 +135,8 @@ public final class LogRecovery {
         }
     }
 
-    private RecoveredLog openFound() throws IOException {
-        findSegments();
-        final long sizeBytes = found.stream().mapToLong(segment -> segment.size).sum();
-        if (sizeBytes < evidence.closedSizeBytes()) {
-            throw evidence.isOnlyCopy()
-                    ? new CorruptLogException(
-                            MissingMarker.describe(logDir.directory(), sizeBytes, evidence.closedSizeBytes()))
-                    : MissingMarker.reject(fileSystem, logDir.directory(), sizeBytes, evidence.closedSizeBytes());
-        }
-        if (found.isEmpty()) {
-            return openEmpty();
-        }
-        if (evidence.lacksStart(found.get(0).baseOffset)) {
-            throw missing(startOffset, found.get(0).baseOffset);
-        }
-        final RecoveredLog log = lastStop == LastStop.CLEAN ? openCleanly() : null;
-        return log != null ? log : recover();
-    }
-
     private RecoveredLog openEmpty() throws IOException {
-        final RecoveryReport report = reportOfEnd(startOffset);
+        final RecoveryReport report = reportOfEnd();
         files.deleteLeftOvers();
         final Segment segment = Segment.empty(logDir, startOffset);
         fileSystem.open(segment.path(), OpenMode.CREATE_NEW).close();
@@ -125,19 +145,9 @@ public final class LogRecovery {
     }
 
     /** Builds the report for a log that was not scanned. */
-    private RecoveryReport reportOfEnd(long end) {
-        final long lost = lostOffsets(end);
+    private RecoveryReport reportOfEnd() {
+        final long lost = lostOffsets();
         return lost == 0 ? RecoveryReport.NOTHING : new RecoveryReport(false, 0, 0, 0, lost);
-    }
-
-    /** Counts the flushed offsets behind the end, which a crash cannot explain. Throws if no replica has them. */
-    private long lostOffsets(long end) {
-        final long from = Math.max(startOffset, end);
-        final long lost = Math.max(0, evidence.flushedOffset() - from);
-        if (lost > 0 && evidence.isOnlyCopy() && (copy == null || found.isEmpty())) {
-            throw missing(from, evidence.flushedOffset());
-        }
-        return lost;
     }
 
     private CorruptLogException missing(long fromOffset, long nextOffset) {
@@ -145,7 +155,8 @@ public final class LogRecovery {
                 + fromOffset + ", nextOffset=" + nextOffset);
     }
 
-    private void findSegments() throws IOException {
+    /** Completes interrupted work, and returns the bytes of the segments. */
+    public long findSegments() throws IOException {
         for (final Path log : files.segmentFiles(null)) {
             found.add(new FoundSegment(logDir, log));
         }
@@ -169,20 +180,25 @@ public final class LogRecovery {
                 segment.cut(cleanup, segment.size, mark.endOffset());
             }
         }
+        return found.stream().mapToLong(segment -> segment.size).sum();
     }
 
-    /** Trusts sizes and reads the last headers; null when they do not fit. */
-    private @Nullable RecoveredLog openCleanly() throws IOException {
-        final FoundSegment last = found.get(found.size() - 1);
-        last.load();
-        if (!findEnd(last, last.lastEntry())) {
+    /** Trusts sizes and reads the last headers. Returns false if they do not fit. */
+    private boolean findClosedEnd() throws IOException {
+        final FoundSegment active = found.get(found.size() - 1);
+        active.load();
+        if (!findEnd(active, active.lastEntry())) {
             // A bad index entry does not imply that the batches are corrupt.
-            if (!findEnd(last, OffsetIndex.NO_ENTRY)) {
-                return null;
+            if (!findEnd(active, OffsetIndex.NO_ENTRY)) {
+                return false;
             }
-            last.rebuild();
+            active.rebuild();
         }
-        final RecoveryReport report = reportOfEnd(endOffset);
+        return true;
+    }
+
+    private RecoveredLog openCleanly() throws IOException {
+        final RecoveryReport report = reportOfEnd();
         final LogView view = view(true);
         final LeaderEpochs stored = history.load();
         if (stored != null) {
@@ -248,42 +264,21 @@ public final class LogRecovery {
         return first;
     }
 
-    /** Returns the last segment of the log. */
-    private int scanFrom(int first, TailScan scan) throws IOException {
-        final int last = scan.run(first);
-        if (copy != null) {
-            copy.requireEveryKey(found.subList(0, last + 1), scan.batchesEnd());
-        }
-        return last;
-    }
-
-    private RecoveredLog recover() throws IOException {
-        final int first = firstToScan();
-        final long scanStart = found.get(first).baseOffset;
-        final TailScan scan = new TailScan(logDir, evidence, found, copy);
-        final int last = scanFrom(first, scan);
-        final FoundSegment end = found.get(last);
-        // An empty last segment shows that the log had reached its base offset.
-        final long lost = lostOffsets(Math.max(scan.batchesEnd(), end.baseOffset));
-        endOffset = scan.batchesEnd();
-        if (evidence.isOnlyCopy()) {
-            probeUnscanned(first);
-        }
+    private RecoveredLog recover(TailScan scan) throws IOException {
+        final long scanStart = found.get(firstScanned).baseOffset;
+        final long lost = lostOffsets();
         files.deleteLeftOvers();
-        if (evidence.isOnlyCopy()) {
-            CutBytes.keep(logDir, found.subList(last, found.size()), end.validSize, endOffset);
-        }
         final int count = found.size();
         long cutBytes = 0;
-        for (int i = first; i <= last; i++) {
+        for (int i = firstScanned; i <= lastScanned; i++) {
             final FoundSegment segment = found.get(i);
             if (segment.validSize < segment.size) {
                 cutBytes += segment.size - (long) segment.validSize;
                 segment.size = segment.validSize;
-                segment.cut(cleanup, segment.size, i < last ? found.get(i + 1).baseOffset : endOffset);
+                segment.cut(cleanup, segment.size, i < lastScanned ? found.get(i + 1).baseOffset : endOffset);
             }
         }
-        drop(last + 1);
+        drop(lastScanned + 1);
         dropEmptyEnd();
         final int dropped = count - found.size();
         // The original deleted these during the copy, so some of them may be missing.
@@ -348,7 +343,7 @@ public final class LogRecovery {
         while (found.size() > 1) {
             final FoundSegment last = found.get(found.size() - 1);
             // Dropping a segment that flushed records had reached would let their offsets be reused.
-            final boolean wasReached = evidence.isOnlyCopy() && last.baseOffset <= evidence.flushedOffset();
+            final boolean wasReached = last.baseOffset <= evidence.reservedEnd();
             if (last.size > 0 || last.baseOffset <= endOffset || wasReached) {
                 return;
             }

@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>After a kill it skips each segment's {@link FlushedPrefix}, whose batches are checked when they are read.
  */
 final class TailScan {
+    private static final String FOLLOWED = "corruption followed by other records";
+
     private final SegmentDirectory logDir;
     private final FileSystem fileSystem;
     private final LogEvidence evidence;
@@ -39,6 +41,7 @@ final class TailScan {
     private int secondLastEpoch = BatchDescriptor.NO_EPOCH;
     private long scannedBytes;
     private boolean areGapsLegal;
+    private @Nullable CorruptLogException raisedEpoch;
 
     TailScan(SegmentDirectory logDir, LogEvidence evidence, List<FoundSegment> found, @Nullable LiveCopy copy) {
         this.copy = copy;
@@ -69,6 +72,13 @@ final class TailScan {
 
     long scannedBytes() {
         return scannedBytes;
+    }
+
+    /** Throws if the log ends only because its last batch has a higher epoch than the intact batch after it. */
+    void requireNoRaisedEpoch() {
+        if (raisedEpoch != null) {
+            throw raisedEpoch;
+        }
     }
 
     /** Checks one segment. Returns false if all later segments must be removed. */
@@ -215,7 +225,7 @@ final class TailScan {
             if (copy.wasActive(segment, file, position, endOffset, nextBase)) {
                 return;
             }
-            kind = "corruption followed by other records";
+            kind = FOLLOWED;
         } else if (endOffset < evidence.flushedOffset()) {
             // A log with a clean end has lost its last records, or has a wrong recovery point (ST-05).
             if (number == found.size() - 1 && scanner.isZeroFrom(position)) {
@@ -225,20 +235,26 @@ final class TailScan {
         } else if (evidence.lastStop() == LastStop.CLEAN
                 && sizeBefore(number) + position < evidence.closedSizeBytes()) {
             kind = "corruption in a log that was closed cleanly";
-        } else if ((problem != null && followsRaisedEpoch(scanner)) || isFollowed(number, file, scanner)) {
-            kind = "corruption followed by other records";
+        } else if (isFollowed(number, file, scanner)) {
+            kind = FOLLOWED;
         } else {
+            if (problem != null && followsRaisedEpoch(scanner)) {
+                raisedEpoch = corruption(FOLLOWED, segment, position, what);
+            }
             return;
         }
-        throw new CorruptLogException(kind + ": file=" + segment.path + ", position=" + position + ", offset="
+        throw corruption(kind, segment, position, what);
+    }
+
+    private CorruptLogException corruption(String kind, FoundSegment segment, long position, String what) {
+        return new CorruptLogException(kind + ": file=" + segment.path + ", position=" + position + ", offset="
                 + endOffset + ", recoveryPoint=" + evidence.flushedOffset() + ", problem=" + what
                 + "; nothing was truncated");
     }
 
     /** Whether an intact batch continues the log, except for the epoch of its predecessor, which has no checksum. */
     private boolean followsRaisedEpoch(BatchScanner scanner) {
-        return evidence.isOnlyCopy()
-                && scanner.baseOffset() == endOffset
+        return scanner.baseOffset() == endOffset
                 && scanner.leaderEpoch() < lastEpoch
                 && scanner.leaderEpoch() >= Math.max(0, secondLastEpoch);
     }
@@ -261,9 +277,7 @@ final class TailScan {
             return false;
         }
         final BatchSearch search = new BatchSearch(file, found.get(number).size);
-        return !search.isUnfinishedAppend(position, endOffset)
-                && (search.at(position) != null
-                        || search.after(position, search.dataEnd(position, false), endOffset, Long.MAX_VALUE) != null);
+        return !search.isUnfinishedAppend(position, endOffset) && search.hasBatchFrom(position, endOffset);
     }
 
     private boolean hasDataAfter(int number) throws IOException {

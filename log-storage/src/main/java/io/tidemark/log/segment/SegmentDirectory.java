@@ -1,5 +1,6 @@
 package io.tidemark.log.segment;
 
+import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
@@ -32,6 +33,13 @@ public record SegmentDirectory(
     @FunctionalInterface
     interface EntrySource {
         int encode(int from, ByteBuffer into);
+    }
+
+    /** For reading a log that is not open. */
+    public static SegmentDirectory unmapped(FileSystem fileSystem, Path directory) {
+        final LogConfig config = LogConfig.defaults();
+        return new SegmentDirectory(
+                fileSystem, directory, new MappingCache(1, 0, false), config.indexBytes(), config.indexIntervalBytes());
     }
 
     OffsetIndex newOffsetIndex() {

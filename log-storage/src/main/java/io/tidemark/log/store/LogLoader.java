@@ -3,26 +3,22 @@ package io.tidemark.log.store;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.OnCorruption;
-import io.tidemark.log.SalvageReport;
-import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.AgesFile;
+import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.SmallFile;
-import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.core.OpenLog;
-import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
-import io.tidemark.log.recovery.LogRecovery;
 import io.tidemark.log.recovery.RecoveredLog;
 import io.tidemark.log.recovery.SuspectPages;
 import io.tidemark.log.segment.MappingCache;
-import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.state.DirectorySync;
 import io.tidemark.log.state.LogContext;
@@ -37,7 +33,7 @@ import java.util.function.LongSupplier;
 
 /** Creates or recovers the logs of a store. Different logs may be loaded concurrently. */
 public final class LogLoader {
-    private static final int LISTED_MAX = 10;
+
     private static final String REPLICA_ADVICE =
             "; fetch the log from another replica, or if none is intact, run 'tidemark log salvage' on its directory";
 
@@ -56,7 +52,7 @@ public final class LogLoader {
         this.cache = cache;
         this.host = host;
         this.listener = listener;
-        this.layout = new DirectoryLayout(fileSystem, storeMetadata.state().equals(StoreState.NEW));
+        this.layout = storeMetadata.layout();
     }
 
     /** Returns a new id for a standalone log that has none. If the log has records, the id is stored at once. */
@@ -93,7 +89,7 @@ public final class LogLoader {
     /** Opens or creates a log. Records at or above the limit must not be deleted; a negative one keeps all. */
     public OpenLog open(TopicPartition partition, UUID topicId, LogConfig config, LogUse use, LongSupplier limit)
             throws IOException {
-        final boolean isOnlyCopy = use != LogUse.REPLICA && !storeMetadata.isBrokers();
+
         final SegmentDirectory logDir = new SegmentDirectory(
                 fileSystem,
                 directories.directoryOf(partition),
@@ -102,62 +98,89 @@ public final class LogLoader {
                 config.indexIntervalBytes());
         layout.requireSupported(logDir.directory());
         ArchiveOpening.requireRestored(fileSystem, logDir.directory());
+        final Recovered found = use == LogUse.REPLICA || storeMetadata.isBrokers()
+                ? recoverReplica(partition, topicId, logDir)
+                : recoverStandalone(partition, topicId, logDir, config);
+        final LogContext context =
+                new LogContext(partition, logDir, host, limit, config.batchBytesMax(), use.isStandalone());
+        return start(context, topicId, found, config, use);
+    }
+
+    private Recovered recoverReplica(TopicPartition partition, UUID topicId, SegmentDirectory logDir)
+            throws IOException {
+        final Path path = logDir.directory();
         final UUID stored = directories.topicIdOf(partition).orElse(null);
-        if (isOnlyCopy && stored != null && !stored.equals(topicId)) {
-            Warnings.ofLog("a log is opened with another topic id, so it starts empty and its directory is renamed with"
-                    + " the suffix " + LogRemoval.STRAY + ": directory=" + logDir.directory() + ", stored=" + stored
-                    + ", given=" + topicId);
-        }
-        final boolean isNew = (isOnlyCopy && stored == null) ? !hasExisted(partition) : !topicId.equals(stored);
-        if (isNew || !isOnlyCopy) {
-            storeMetadata.beginRun();
-        }
-        if (isNew) {
+        storeMetadata.beginRun();
+        if (!topicId.equals(stored)) {
             if (storeMetadata.isBrokers()
                     && storeMetadata.offsets().recoveryPoint(partition) > 0
-                    && !fileSystem.isDirectory(logDir.directory())) {
+                    && !fileSystem.isDirectory(path)) {
                 // The directory was removed after the store had been opened.
                 storeMetadata.recordMissing(List.of(partition));
             }
-            // First discard the checkpoints of any earlier log with this name.
-            storeMetadata.forget(partition);
-            storeMetadata.offsets().beginAgain(partition);
-            if (partition.equals(DirectoryLayout.STANDALONE) && fileSystem.isDirectory(logDir.directory())) {
-                directories.deletePositionsInStore(partition);
-            }
-            directories.make(partition, topicId);
-        } else if (!isOnlyCopy || storeMetadata.isFromKafka(partition)) {
-            // A replica would let the bounds file become wrong, as Kafka has. Only a log without one counts as
-            // imported.
-            SmallFile.delete(fileSystem, LogFile.BOUNDS.in(logDir.directory()));
+            create(partition, topicId);
+            return openNew(new ClosedReplica(partition, logDir, storeMetadata, false));
         }
-        final boolean isImported = !isNew && layout.isImported(logDir.directory());
-        final ClosedLog closed = new ClosedLog(partition, logDir, storeMetadata, isImported, isOnlyCopy, isNew);
-        if (!isNew) {
-            removeStaleFiles(closed, logDir.directory(), config);
-        }
-        if (isOnlyCopy && !isNew) {
-            prepareOnlyCopy(partition, closed, config);
-            if (stored == null) {
-                layout.assignTopicId(logDir.directory(), topicId);
-            }
-        }
-        LogEvidence evidence = isNew ? LogEvidence.NEW : closed.evidence();
-        RecoveredLog recovered;
+        // A replica would let the bounds file become wrong.
+        SmallFile.delete(fileSystem, LogFile.BOUNDS.in(path));
+        final ClosedLog closed = new ClosedReplica(partition, logDir, storeMetadata, layout.isImported(path));
+        OpeningRepairs.removeStaleFiles(closed, OnCorruption.FAIL);
         try {
-            recovered = recover(partition, logDir, evidence);
+            return recover(closed);
         } catch (final CorruptLogException e) {
-            if (!isOnlyCopy) {
-                storeMetadata.foundCorrupt(partition);
-                throw new CorruptLogException(problemOf(e) + REPLICA_ADVICE, e);
-            }
-            repairOrReject(closed, e);
-            evidence = closed.evidence();
-            recovered = recover(partition, logDir, evidence);
+            storeMetadata.foundCorrupt(partition);
+            throw new CorruptLogException(OpeningRepairs.problemOf(e) + REPLICA_ADVICE, e);
         }
-        final LogContext context =
-                new LogContext(partition, logDir, host, limit, config.batchBytesMax(), use.isStandalone());
-        return start(context, topicId, new Recovered(closed, evidence, recovered, isNew), config, use);
+    }
+
+    private Recovered recoverStandalone(
+            TopicPartition partition, UUID topicId, SegmentDirectory logDir, LogConfig config) throws IOException {
+        final Path path = logDir.directory();
+        final UUID stored = directories.topicIdOf(partition).orElse(null);
+        final boolean isReplaced = stored != null && !stored.equals(topicId);
+        if (isReplaced) {
+            Warnings.ofLog("a log is opened with another topic id, so it starts empty and its directory is renamed with"
+                    + " the suffix " + LogRemoval.STRAY + ": directory=" + path + ", stored=" + stored + ", given="
+                    + topicId);
+        }
+        if (isReplaced || (stored == null && !hasExisted(partition))) {
+            storeMetadata.beginRun();
+            create(partition, topicId);
+            final LogOrigin origin =
+                    LogOrigin.original(LowerBounds.empty(fileSystem, path), storeMetadata.about(partition));
+            return openNew(new ClosedStandaloneLog(partition, logDir, storeMetadata, false, origin));
+        }
+        if (storeMetadata.isFromKafka(partition)) {
+            // Kafka has let the bounds file become wrong. Only a log without one counts as imported.
+            SmallFile.delete(fileSystem, LogFile.BOUNDS.in(path));
+        }
+        final ClosedStandaloneLog closed = new ClosedStandaloneLog(
+                partition, logDir, storeMetadata, layout.isImported(path), storeMetadata.originOf(partition));
+        OpeningRepairs.prepare(closed, config, host);
+        if (stored == null) {
+            layout.assignTopicId(path, topicId);
+        }
+        try {
+            return recover(closed);
+        } catch (final CorruptLogException e) {
+            OpeningRepairs.repairOrReject(closed, e, host);
+            return recover(closed);
+        }
+    }
+
+    private void create(TopicPartition partition, UUID topicId) throws IOException {
+        // First discard the checkpoints of any earlier log with this name.
+        storeMetadata.forget(partition);
+        storeMetadata.offsets().beginAgain(partition);
+        if (partition.equals(DirectoryLayout.STANDALONE)
+                && fileSystem.isDirectory(directories.directoryOf(partition))) {
+            directories.deletePositionsInStore(partition);
+        }
+        directories.make(partition, topicId);
+    }
+
+    private Recovered openNew(ClosedLog closed) throws IOException {
+        return new Recovered(closed, LogEvidence.NEW, closed.recover(LogEvidence.NEW, host.cleanup()), true);
     }
 
     /** A log whose segments are ready to be used. */
@@ -173,96 +196,6 @@ public final class LogLoader {
                 ? storeMetadata.offsets().recoveryPoint(partition) > 0 || !layout.isUnfinished(path)
                 : storeMetadata.isOrphaned(partition)
                         || directories.positionsOf(partition).highest() > 0;
-    }
-
-    private void prepareOnlyCopy(TopicPartition partition, ClosedLog closed, LogConfig config) throws IOException {
-        final Path path = directories.directoryOf(partition);
-        if (config.onCorruption() == OnCorruption.SALVAGE) {
-            if (!trySalvage(closed, ClosedLog.Repair.ALL, path, config)) {
-                // Readers need their positions to free the space for the rest.
-                trySalvage(closed, ClosedLog.Repair.POSITIONS, path, config);
-            }
-        }
-        if (!fileSystem.isDirectory(path)) {
-            final long start = storeMetadata.offsets().logStart(partition);
-            throw new CorruptLogException(
-                    "the directory of the log is missing: directory=" + path + ", fromOffset=" + start + ", nextOffset="
-                            + Math.max(start, closed.evidence().flushedOffset()) + " or more" + advice(false));
-        }
-    }
-
-    private static void removeStaleFiles(ClosedLog closed, Path path, LogConfig config) throws IOException {
-        final Findings findings = new Findings();
-        closed.removeStaleFiles(config.onCorruption() == OnCorruption.SALVAGE, findings);
-        final List<Path> renamed = findings.report(false).originals();
-        if (!renamed.isEmpty()) {
-            Warnings.ofLog("the log was copied over another copy of it, whose stale files were renamed: directory="
-                    + path + ", files=" + firstOf(renamed) + "; delete them, and copy into an empty directory");
-        }
-    }
-
-    /** Returns false if the salvage cannot finish, in which case the log opens as it would without one. */
-    private boolean trySalvage(ClosedLog closed, ClosedLog.Repair repair, Path path, LogConfig config) {
-        final Findings findings = new Findings(host.reserve()::tryTake);
-        try {
-            if (closed.salvage(repair, findings, host.cleanup(), config.remote().store())) {
-                final SalvageReport report = findings.report(false);
-                Warnings.ofLog("the log was corrupt and has been salvaged: directory=" + path + ", lostOffsets="
-                        + report.lostOffsets() + describe(report) + ", problems=" + firstOf(report.problems())
-                        + ", originals=" + firstOf(report.originals()));
-                if (!report.hiddenTransactions().isEmpty()) {
-                    Warnings.ofLog("intact records count as aborted, because their transaction's marker is lost:"
-                            + " directory=" + path + ", transactions=" + firstOf(report.hiddenTransactions())
-                            + "; tails skip them and compaction deletes them, and 'tidemark log dump --records'"
-                            + " shows them until then");
-                }
-            }
-            return true;
-        } catch (final IOException | StorageException e) {
-            Warnings.ofLog("the salvage of the log has not finished, so corrupt records stay unreadable: directory="
-                    + path + ", cause=" + e + ", problems="
-                    + firstOf(findings.report(true).problems())
-                    + "; remove the cause, then close and open the log again");
-            return false;
-        }
-    }
-
-    /** Corruption in deleted records, or beside the records, need not wait for an operator. */
-    private void repairOrReject(ClosedLog closed, CorruptLogException cause) throws IOException {
-        final Findings findings = new Findings();
-        if (!closed.salvage(ClosedLog.Repair.HARMLESS, findings, host.cleanup(), null)) {
-            throw new CorruptLogException(
-                    problemOf(cause) + describe(findings.report(true)) + advice(closed.isCopy()), cause);
-        }
-        Warnings.ofLog("corrupt bytes that hold none of the log's records were removed: "
-                + firstOf(findings.report(true).problems()));
-    }
-
-    private static String problemOf(CorruptLogException error) {
-        return String.valueOf(error.getMessage()).replace(Segment.ADVICE, "");
-    }
-
-    private static String describe(SalvageReport report) {
-        final List<String> ranges = report.lostRanges().stream()
-                .map(range -> range.fromOffset() + " to " + (range.nextValidOffset() - 1))
-                .toList();
-        return ranges.isEmpty() ? "" : "; missing offsets: " + firstOf(ranges);
-    }
-
-    private static String firstOf(List<?> items) {
-        return items.size() <= LISTED_MAX
-                ? items.toString()
-                : items.subList(0, LISTED_MAX) + " and " + (items.size() - LISTED_MAX) + " more";
-    }
-
-    private String advice(boolean isCopy) {
-        return (isCopy
-                        ? "; the log is an unchanged copy: repeat the copy into an empty directory (Log.backup or"
-                                + " 'tidemark log backup' if the original is running), restore it from another backup,"
-                        : "; the log is unchanged: restore it from a backup into an empty directory,")
-                + " or keep its intact records with"
-                + " 'tidemark log salvage "
-                + storeMetadata.directory() + "' or Log.salvage";
     }
 
     private OpenLog start(LogContext context, UUID topicId, Recovered found, LogConfig config, LogUse use)
@@ -284,8 +217,8 @@ public final class LogLoader {
                 SuspectPages.rewrite(fileSystem, recovered.view(), recovered.flushedOffset());
                 FailureMarker.remove(logDir);
             }
-            final LogOwners owners =
-                    LogOwners.of(context, config, recovered, found.closed().bounds());
+            final LogOwners owners = LogOwners.of(
+                    context, config, recovered, found.closed().origin.bounds());
             final DirectorySync directorySync = owners.flushPoint().directorySync();
             if (found.isNew()) {
                 directorySync.created();
@@ -338,18 +271,19 @@ public final class LogLoader {
         layout.finishImport(directory, topicId);
     }
 
-    private RecoveredLog recover(TopicPartition partition, SegmentDirectory logDir, LogEvidence evidence)
-            throws IOException {
+    private Recovered recover(ClosedLog closed) throws IOException {
+        final Path path = closed.logDir.directory();
+        final LogEvidence evidence = closed.evidence();
         try {
-            final RecoveredLog recovered = new LogRecovery(logDir, host.cleanup(), evidence).open();
+            final RecoveredLog recovered = closed.recover(evidence, host.cleanup());
             if (evidence.closedSizeBytes() > 0) {
-                MissingMarker.remove(fileSystem, logDir.directory());
+                MissingMarker.remove(fileSystem, path);
             }
-            return recovered;
+            return new Recovered(closed, evidence, recovered, false);
         } catch (final CorruptLogException e) {
-            if (MissingMarker.sizeBytes(fileSystem, logDir.directory()) > 0) {
+            if (MissingMarker.sizeBytes(fileSystem, path) > 0) {
                 // From here on only the marker counts, so an operator can delete it to accept the loss.
-                storeMetadata.forgetClosedSize(partition);
+                storeMetadata.forgetClosedSize(closed.partition);
             }
             throw e;
         }

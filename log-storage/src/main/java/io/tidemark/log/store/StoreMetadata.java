@@ -145,7 +145,7 @@ public final class StoreMetadata {
         return about(partition).isUnused() && originOf(partition).kind() == LogOrigin.Kind.FROM_KAFKA;
     }
 
-    private LogOrigin originOf(TopicPartition partition) throws IOException {
+    LogOrigin originOf(TopicPartition partition) throws IOException {
         return LogOrigin.read(fileSystem, directories.directoryOf(partition), about(partition));
     }
 
@@ -249,7 +249,7 @@ public final class StoreMetadata {
     }
 
     /** Must precede the salvage of a log, whose size will change. The next open recovers it. */
-    synchronized void beginRepair(TopicPartition partition, LastStop lastStop, boolean isLoss) throws IOException {
+    synchronized void beginRepair(TopicPartition partition, LastStop lastStop) throws IOException {
         final Long size = closedSizes.remove(partition.toString());
         try {
             beginRun();
@@ -261,9 +261,6 @@ public final class StoreMetadata {
         }
         opened.remove(partition);
         closedInRun.put(partition, lastStop == LastStop.CLEAN ? LastStop.PROCESS_ENDED : lastStop);
-        if (isLoss) {
-            recordMissing(List.of(partition));
-        }
     }
 
     /** Each segment is either repaired or unchanged, so the log opens as it would have. */
@@ -281,6 +278,10 @@ public final class StoreMetadata {
 
     public LogDirectories directories() {
         return directories;
+    }
+
+    DirectoryLayout layout() {
+        return new DirectoryLayout(fileSystem, stateAtOpen.equals(StoreState.NEW));
     }
 
     public Path directory() {

@@ -1,8 +1,8 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
+import io.tidemark.log.OnCorruption;
 import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.SalvageProgress;
 import io.tidemark.log.SalvageReport;
@@ -11,7 +11,6 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.checkpoint.StoreFiles;
-import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
@@ -23,8 +22,6 @@ import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.origin.StaleFiles;
 import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.segment.DeferredFileCleanup;
-import io.tidemark.log.segment.MappingCache;
-import io.tidemark.log.segment.SegmentDirectory;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -93,13 +90,7 @@ public final class StoreSalvage {
                         + "; salvage writes it again");
                 findings.setAside(fileSystem, file);
             });
-            final StoreMetadata store = new StoreMetadata(
-                    fileSystem,
-                    directory,
-                    files,
-                    LogStoreConfig.defaults().checkpointInterval().toNanos(),
-                    SystemEpochClock.INSTANCE,
-                    SystemNanoClock.INSTANCE);
+            final StoreMetadata store = readStore(fileSystem, directory, files);
             if (store.isBrokers() && only == null && !isDryRun) {
                 throw new StorageException("this is a broker's data directory: directory=" + directory
                         + "; a broker fetches a corrupt log again from another replica. If no replica is intact,"
@@ -128,6 +119,12 @@ public final class StoreSalvage {
             throw LogDirectories.failed(
                     isDryRun ? "logs cannot be verified" : "salvage has not finished", directory, e);
         }
+    }
+
+    static StoreMetadata readStore(FileSystem fileSystem, Path directory, StoreFiles files) throws IOException {
+        final long intervalNs = LogStoreConfig.defaults().checkpointInterval().toNanos();
+        return new StoreMetadata(
+                fileSystem, directory, files, intervalNs, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE);
     }
 
     /** Without a clean stop, the next open would scan the last segments, and reject a log that it opened before. */
@@ -161,8 +158,7 @@ public final class StoreSalvage {
 
     private void salvage(StoreMetadata store, TopicPartition partition, Path path, Findings findings, boolean withLog)
             throws IOException {
-        final DirectoryLayout layout =
-                new DirectoryLayout(fileSystem, store.state().equals(StoreState.NEW));
+        final DirectoryLayout layout = store.layout();
         final Path idFile = LogFile.PARTITION_METADATA.in(path);
         final String id = SmallFile.read(fileSystem, idFile);
         final boolean lacksId = PartitionMetadata.parse(id).isEmpty()
@@ -181,14 +177,13 @@ public final class StoreSalvage {
             findings.problem("the topic id is corrupt: file=" + idFile + "; the log gets a new one");
             findings.setAside(fileSystem, idFile);
         }
-        if (withLog) {
+        if (withLog && fileSystem.exists(LogFile.RESTORING.in(path))) {
+            findings.problem("the restore or backup that writes this log has not finished: directory=" + path
+                    + "; salvage changes nothing, run the restore again, or the backup");
+        } else if (withLog) {
             layout.requireNoSwap(path);
-            final LogConfig config = LogConfig.defaults();
-            final SegmentDirectory logDir = new SegmentDirectory(
-                    fileSystem, path, new MappingCache(1, 0, false), config.indexBytes(), config.indexIntervalBytes());
-            final ClosedLog log =
-                    new ClosedLog(partition, logDir, store, layout.isImported(path), !store.isBrokers(), false);
-            log.removeStaleFiles(true, findings);
+            final ClosedLog log = ClosedLog.in(store, partition);
+            log.removeStaleFiles(OnCorruption.SALVAGE, findings);
             log.salvage(
                     isDryRun ? ClosedLog.Repair.NONE : ClosedLog.Repair.ALL, findings, new DeferredFileCleanup(), null);
         }

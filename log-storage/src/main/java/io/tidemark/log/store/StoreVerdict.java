@@ -1,0 +1,140 @@
+package io.tidemark.log.store;
+
+import io.tidemark.log.OnCorruption;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.StorageIdentity;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
+import io.tidemark.log.checkpoint.StoreFiles;
+import io.tidemark.log.integrity.Findings;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.recovery.LastStop;
+import io.tidemark.log.recovery.LogEvidence;
+import io.tidemark.log.segment.DeferredFileCleanup;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the checks of an open on a data directory that is not in use, for {@code tidemark log verify}. It changes no
+ * file, and reads only the batches that an open would. Not thread-safe.
+ */
+public final class StoreVerdict {
+    /**
+     * What an open believes about a log.
+     *
+     * @param isClean whether it was closed, so that all derived files and no left-over files must exist
+     * @param flushedOffset a crash cannot have torn the records below this
+     * @param highWatermark that of a replica's checkpoint, or else 0
+     */
+    public record LogState(boolean isClean, long flushedOffset, long logStart, long highWatermark) {
+        /** For a log whose small files cannot be read. */
+        static final LogState UNKNOWN = new LogState(false, 0, 0, 0);
+
+        /** Whether corruption at this offset may be a torn write from a crash. */
+        public boolean mayBeTornAt(long offset) {
+            return !isClean && offset >= flushedOffset;
+        }
+    }
+
+    private final FileSystem fileSystem = new DryRunFileSystem(WindowsFileSystem.adapt(new SystemFileSystem()));
+    private final BiConsumer<Path, String> rejections;
+
+    /** Null if the data directory does not open. */
+    private final @Nullable StoreMetadata store;
+
+    /** {@code rejections} receives each file or log that an open would reject or find incomplete, and the reason. */
+    public StoreVerdict(Path directory, BiConsumer<Path, String> rejections) {
+        this.rejections = rejections;
+        final StoreFiles files = new StoreFiles(fileSystem, directory);
+        final StorageIdentity identity = attempt(LogFile.META.in(directory), files::openIdentity);
+        if (identity != null
+                && identity.clusterId().isPresent() != identity.nodeId().isPresent()) {
+            rejections.accept(LogFile.META.in(directory), "cluster.id and node.id must be set together; restore it");
+        }
+        final boolean isReadable =
+                identity != null && attempt(LogFile.STORE_STATE.in(directory), files::readState) != null;
+        this.store = isReadable ? attempt(directory, () -> StoreSalvage.readStore(fileSystem, directory, files)) : null;
+    }
+
+    public boolean wasCleanlyStopped() {
+        return store != null && store.wasCleanlyStopped();
+    }
+
+    /** Rejects the logs whose directories are gone. */
+    public void checkMissingLogs() throws IOException {
+        if (store == null) {
+            return;
+        }
+        final Set<TopicPartition> expected = new LinkedHashSet<>(store.orphaned());
+        if (store.wasCleanlyStopped()) {
+            expected.addAll(store.offsets().checkpointed());
+        }
+        if (!store.isBrokers()
+                && store.directories().positionsOf(DirectoryLayout.STANDALONE).highest() > 0) {
+            expected.add(DirectoryLayout.STANDALONE);
+        }
+        for (final TopicPartition partition : expected) {
+            final Path path = store.directories().directoryOf(partition);
+            if (!fileSystem.isDirectory(path)) {
+                rejections.accept(
+                        path,
+                        "a log directory is missing: recoveryPoint="
+                                + store.offsets().recoveryPoint(partition));
+            }
+        }
+    }
+
+    /** Checks one log of the data directory, and returns its state. */
+    public LogState checkLog(Path path) {
+        final TopicPartition partition = LogDirectories.parse(String.valueOf(path.getFileName()));
+        final StoreMetadata metadata = store;
+        return metadata == null || partition == null
+                ? LogState.UNKNOWN
+                : Objects.requireNonNullElse(attempt(path, () -> check(metadata, partition, path)), LogState.UNKNOWN);
+    }
+
+    private LogState check(StoreMetadata metadata, TopicPartition partition, Path path) throws IOException {
+        ArchiveOpening.requireRestored(fileSystem, path);
+        metadata.layout().requireNoSwap(path);
+        final ClosedLog log = ClosedLog.in(metadata, partition);
+        log.removeStaleFiles(OnCorruption.FAIL, new Findings());
+        final LogEvidence evidence = log.evidence();
+        attempt(path, () -> {
+            log.check(evidence, new DeferredFileCleanup()).requireFlushedEnd();
+            return true;
+        });
+        final boolean isStartKnown = evidence.isLiveCopy() || (evidence.logStart() > 0 && !evidence.isStartRecorded());
+        if (isStartKnown && Math.min(log.firstBase(), evidence.flushedOffset()) > evidence.logStart()) {
+            rejections.accept(path, "the first segments are missing: logStartOffset=" + evidence.logStart());
+        }
+        if (log instanceof ClosedStandaloneLog standalone) {
+            attempt(metadata.directories().positionsOf(partition).path(), standalone.positions()::read);
+        }
+        // A backup has no indexes.
+        final boolean isBackup =
+                log.origin.bounds().isTied() && log.origin.bounds().get(Bound.HOME) == 0;
+        return new LogState(
+                evidence.lastStop() == LastStop.CLEAN && !isBackup,
+                evidence.flushedOffset(),
+                evidence.logStart(),
+                log.origin.isForeign() ? 0 : metadata.offsets().highWatermark(partition));
+    }
+
+    /** Returns null if the step rejects the file. */
+    private <T> @Nullable T attempt(Path file, LogDirectories.Step<T> step) {
+        try {
+            return step.run();
+        } catch (final IOException | StorageException e) {
+            rejections.accept(file, e instanceof StorageException ? String.valueOf(e.getMessage()) : e.toString());
+            return null;
+        }
+    }
+}
