@@ -2,7 +2,6 @@ package io.tidemark.tools;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -16,7 +15,9 @@ import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.log.io.internal.LockFile;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.store.StoreVerdict;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.util.Random;
@@ -32,14 +33,14 @@ final class ArchitectureTest {
     static final ArchRule NO_PACKAGE_CYCLES =
             slices().matching("io.tidemark.(**)").should().beFreeOfCycles();
 
-    // The verifier shares only the file format and the directory lock with the broker.
+    // The verifier shares the names of files, the lock and the verdict of an open, but no parser of batches.
     @ArchTest
     static final ArchRule VERIFY_USES_ONLY_THE_JDK = classes()
             .that()
             .resideInAPackage(VERIFY)
             .should()
-            .onlyDependOnClassesThat(
-                    resideInAnyPackage("java..", "org.jspecify..", VERIFY).or(equivalentTo(LockFile.class)));
+            .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.jspecify..", VERIFY)
+                    .or(belongToAnyOf(LockFile.class, LogFile.class, StoreVerdict.class)));
 
     @ArchTest
     static final ArchRule SYSTEM_USES_ONLY_THE_JDK = classes()
@@ -61,7 +62,7 @@ final class ArchitectureTest {
                             "io.tidemark.transport..",
                             "io.tidemark.wire..",
                             "io.netty..")
-                    .and(not(belongToAnyOf(LockFile.class, Buffers.class))));
+                    .and(not(belongToAnyOf(LockFile.class, Buffers.class, LogFile.class, StoreVerdict.class))));
 
     @ArchTest
     static final ArchRule ONLY_SYSTEM_USES_CLOCKS_AND_THREADS = noClasses()

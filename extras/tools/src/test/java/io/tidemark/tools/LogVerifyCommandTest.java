@@ -320,7 +320,7 @@ class LogVerifyCommandTest {
     void shouldFindATornTail() throws IOException {
         Files.delete(data.resolve("tidemark.clean-stop"));
         assertSilent(data);
-        Files.writeString(data.resolve("recovery-point-offset-checkpoint"), "0\n1\norders 0 50\n");
+        seal(data.resolve("tidemark.recovery-points"), "0\n1\norders 0 50\n");
         assertFound(segment(-1, ".log"), "torn tail: ", cutBy(5));
         assertFound(segment(-1, ".log"), "the next start truncates it", cutBy(5));
         assertFound(segment(0, ".log"), "fetch the log again", flip(100));
@@ -386,15 +386,15 @@ class LogVerifyCommandTest {
 
     @Test
     void shouldFindWrongCheckpoints() throws IOException {
-        assertFound("recovery-point-offset-checkpoint", "beyond the end", replace("orders 0 120", "orders 0 121"));
         assertFound(
-                "recovery-point-offset-checkpoint", "is not the end of a log", replace("orders 0 120", "orders 0 9"));
+                "orders-0",
+                "flushed records are missing",
+                beside("tidemark.recovery-points", state("orders 0 120", "orders 0 121")));
         assertFound("tidemark.recovery-points", "checkpoint is corrupt", replace("orders 0 120", "orders 0 9"));
         assertFound(
-                "tidemark.recovery-points",
-                "do not match recovery-point-offset-checkpoint",
-                file -> seal(file, "0\n1\norders 0 119\n"));
-        assertFound("replication-offset-checkpoint", "beyond the end", replace("orders 0 100", "orders 0 121"));
+                "orders-0",
+                "highWatermark=121",
+                beside("replication-offset-checkpoint", replace("orders 0 100", "orders 0 121")));
         assertFound("replication-offset-checkpoint", "checkpoint is corrupt", replace("orders 0", "orders x"));
         assertFound(
                 "replication-offset-checkpoint",
@@ -402,7 +402,16 @@ class LogVerifyCommandTest {
                 replace("orders 1 1", "orders 1 -1"));
         assertFound("replication-offset-checkpoint", "field=entries", replace("3\n", "4\n"));
         assertFound("replication-offset-checkpoint", "field=version", replace("0\n3", "1\n3"));
-        assertFound("replication-offset-checkpoint", "lists a log twice", replace("orders 1", "orders 0"));
+    }
+
+    @Test
+    void shouldIgnoreOffsetsThatTheOpenIgnores() throws IOException {
+        replace("orders 0 120", "orders 0 121").to(data.resolve("recovery-point-offset-checkpoint"));
+        assertSilent(data);
+    }
+
+    private static Corruption beside(String name, Corruption corruption) {
+        return file -> corruption.to(file.resolveSibling(name));
     }
 
     private void deleteRecords() {
@@ -442,12 +451,14 @@ class LogVerifyCommandTest {
             log.positions().commit("crc32c", 0);
         }
         assertSilent(standalone);
-        Files.copy(standalone.resolve("tidemark.positions"), data.resolve("tidemark.positions"));
+        data = standalone;
+        Files.delete(data.resolve("log-0/tidemark.positions"));
+        assertFound("tidemark.positions", "positions file is missing", Files::delete);
         assertFound("tidemark.positions", "checksum mismatch", replace("mailer=1", "mailer=2"));
-        assertFound("tidemark.positions", "expected=position", file -> seal(file, "version=1\nposition.a=-1\n"));
+        assertFound(
+                "tidemark.positions", "positions file is corrupt", file -> seal(file, "version=1\nposition.a=-1\n"));
     }
 
-    // The checksummed file is authoritative; Kafka's must match it after a clean shutdown.
     @Test
     void shouldFindWrongLogStarts() throws IOException {
         deleteRecords();
@@ -456,19 +467,16 @@ class LogVerifyCommandTest {
                 "position=15: checkpoint is corrupt: checksum mismatch: field=crc32c",
                 replace("orders 0 7", "orders 0 8"));
         assertFound("tidemark.log-starts", "field=crc32c", replace("crc32c", "crc"));
-        assertFound("tidemark.log-starts", "field=topic", file -> seal(file, "0\n1\n/ 0 7\n"));
-        assertFound("tidemark.log-starts", "lists a log twice", file -> seal(file, "0\n2\norders 0 7\norders 0 8\n"));
-        assertFound("tidemark.log-starts", "log start is beyond the end", file -> seal(file, "0\n1\norders 0 121\n"));
-        assertFound("log-start-offset-checkpoint", "do not match tidemark.log-starts", replace("0 7", "0 8"));
+        assertFound("orders-0", "logStartOffset=121", beside("tidemark.log-starts", state("0 7", "0 121")));
         assertFound("log-start-offset-checkpoint", "field=partition", replace("orders 0", "orders x"));
     }
 
     // Kafka's checkpoint is authoritative if Tidemark has never used the directory.
     @Test
     void shouldFindAWrongLogStartOfKafka() throws IOException {
-        assertFound("log-start-offset-checkpoint", "log start is beyond the end", file -> {
+        assertFound("orders-0", "logStartOffset=121", file -> {
             Files.delete(file.resolveSibling("tidemark.properties"));
-            Files.writeString(file, "0\n1\norders 0 121\n");
+            Files.writeString(file.resolveSibling("log-start-offset-checkpoint"), "0\n1\norders 0 121\n");
         });
     }
 
@@ -531,22 +539,14 @@ class LogVerifyCommandTest {
     void shouldFindWrongMarks() throws IOException {
         assertFound(
                 "orders-0/tidemark.failed", "a write or fsync of the log failed, yet it was closed", Files::createFile);
-        assertFound("orders-0/tidemark.missing", "smaller than at its last close, and was rejected", Files::createFile);
-        String first = Path.of(segment(0, ".log")).getFileName().toString();
-        assertFound("orders-0", "the log is smaller than when it was closed", log -> Files.delete(log.resolve(first)));
-        assertFound("orders-0/tidemark.failed", "is not empty", file -> Files.writeString(file, "x"));
-        assertFound("orders-0/tidemark.recovered", "field=crc32c", file -> Files.writeString(file, "version=1\n"));
         assertFound(
-                "orders-0/tidemark.recovered",
-                "position=10: recovery marker is corrupt: field=bootId",
-                file -> seal(file, "version=1\nbootId=\nmountId=x\n"));
-        String mark = segment(-1, ".truncated");
-        assertFound(mark, "truncation marker is corrupt: checksum mismatch", file -> {
-            seal(file, "version=1\nendOffset=120\nsizeBytes=1\n");
-            flip(21).to(file);
-        });
-        assertFound(mark, "field=endOffset", file -> seal(file, "version=1\nendOffset=1\nsizeBytes=1\n"));
-        assertFound(mark, "field=sizeBytes", file -> seal(file, "version=1\nendOffset=120\n"));
+                "orders-0", "missing-files marker is corrupt", beside("orders-0/tidemark.missing", Files::createFile));
+        String first = Path.of(segment(0, ".log")).getFileName().toString();
+        assertFound("orders-0", "log is smaller than when it was closed", log -> Files.delete(log.resolve(first)));
+        assertFound(
+                "orders-0",
+                "truncation marker is corrupt",
+                beside(segment(-1, ".truncated"), file -> seal(file, "version=1\nendOffset=120\n")));
     }
 
     // The marker is not fsynced, so a power failure can lose its content.
@@ -562,18 +562,12 @@ class LogVerifyCommandTest {
     // The recovery point reveals a missing last segment, and the log start offset a missing first one.
     @Test
     void shouldFindMissingSegments() throws IOException {
-        String last = segment(-1, ".log");
-        assertFound(
-                "recovery-point-offset-checkpoint",
-                "recovery point is beyond the end",
-                file -> Files.delete(file.resolveSibling(last)));
-        String first = segment(0, ".log");
-        assertFound("tidemark.log-starts", "the first segments are missing", file -> {
-            seal(file, "0\n1\norders 0 0\n");
-            Files.delete(file.resolveSibling(first));
-        });
         assertFound("users-0", "holds no segment", file -> Files.delete(file.resolve("00000000000000000000.log")));
         assertFound("users-0", "a log directory is missing", LogVerifyCommandTest::deleteUnchecked);
+        deleteRecords();
+        Files.delete(data.resolve("tidemark.clean-stop"));
+        assertFound("orders-0", "flushed records are missing", beside(segment(-1, ".log"), Files::delete));
+        assertFound("orders-0", "the first segments are missing", beside(segment(0, ".log"), Files::delete));
     }
 
     @Test
@@ -630,26 +624,13 @@ class LogVerifyCommandTest {
     @Test
     void shouldFindWrongIdentities() throws IOException {
         assertFound("meta.properties", "is missing", Files::delete);
-        assertFound("meta.properties", "identity is corrupt", replace("directory.id=", "directory.id=x"));
-        assertFound("meta.properties", "identity is corrupt", replace("cluster.id=", "cluster="));
-        assertFound("tidemark.properties", "checksum mismatch", replace("incarnation=3", "incarnation=4"));
-        assertFound("tidemark.properties", "directory state is invalid", state("incarnation=3", "incarnation=2"));
-        assertFound("tidemark.properties", "field=lossPossible, it is missing", state("lossPossible", "possible"));
-        assertFound(
-                "tidemark.properties", "field=machineEnded, stored=no", state("machineEnded=false", "machineEnded=no"));
-        assertFound("tidemark.properties", "field=controllerEpoch", state("controllerEpoch=-1", "controllerEpoch=x"));
-        assertFound("meta.properties", "position=10: identity is corrupt: field=cluster.id", replace("cluster-a", " "));
-        assertFound("meta.properties", "field=node.id, stored=-1", replace("node.id=1", "node.id=-1"));
-        assertFound("meta.properties", "field=version", replace("version=1", "version=7"));
+        assertFound("meta.properties", "is corrupt", replace("directory.id=", "directory.id=x"));
+        assertFound("meta.properties", "node.id=-1", replace("node.id=1", "node.id=-1"));
+        assertFound("meta.properties", "unsupported file version", replace("version=1", "version=7"));
+        assertFound("meta.properties", "must be set together", replace("cluster.id=", "cluster="));
+        assertFound("tidemark.properties", "is corrupt", replace("incarnation=3", "incarnation=4"));
         assertFound("tidemark.clean-stop", "clean shutdown marker is corrupt", flip(3));
-        assertFound(
-                "tidemark.clean-stop",
-                "position=10: clean shutdown marker is invalid: field=incarnation, stored=2",
-                file -> seal(file, "version=1\nincarnation=2\n"));
-        assertFound(
-                "tidemark.clean-stop",
-                "position=24: clean shutdown marker lists a missing log: field=unrecovered",
-                file -> seal(file, "version=1\nincarnation=3\nunrecovered=orders-9\n"));
+
         assertFound("orders-1/partition.metadata", "contains no topic id", replace("topic_id", "topic"));
         assertFound("orders-1/partition.metadata", "is missing", Files::delete);
         assertFound(
@@ -661,19 +642,10 @@ class LogVerifyCommandTest {
                         java.nio.file.StandardCopyOption.REPLACE_EXISTING));
     }
 
-    // Invalid optional fields make the broker reject the file or ignore the marker.
-    @Test
-    void shouldFindAnImpossibleIncarnation() throws IOException {
-        String file = "tidemark.properties";
-        assertFound(file, "field=run, stored=x", state("run=", "run=x"));
-        assertFound(
-                file, "field=storedSince, stored=9, above intactSince=", state("storedSince=", "storedSince=9\nx="));
-        assertFound(file, "field=timeMs, stored=-", state("timeMs=", "timeMs=-"));
-        assertFound(file, "field=nanoTime, stored=x", state("nanoTime=", "nanoTime=x"));
-        assertFound(file, "field=wallClock, stored=5@1,4@2, expected=", state("wallClock=", "wallClock=5@1,4@2\nx="));
-        assertFound(file, "field=wallClock, stored=5, expected=", state("wallClock=", "wallClock=5\nx="));
-        assertFound("tidemark.clean-stop", "field=run, stored=77, expected=that of", state("run=", "run=77\nx="));
-        assertFound("tidemark.clean-stop", "field=run, stored=-1, expected=that of", state("run=", "x="));
+    @ParameterizedTest
+    @ValueSource(strings = {"run=", "timeMs=", "nanoTime=", "wallClock=", "controllerEpoch="})
+    void shouldFindAStateThatTheOpenRejects(String field) throws IOException {
+        assertFound("tidemark.properties", "is corrupt", state(field, field + "x"));
     }
 
     @Test

@@ -5,9 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +28,7 @@ final class SmallFiles {
         return new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
     }
 
-    /** A line or field value, and the byte position of the line. */
+    /** A line and its byte position. */
     record Line(long position, String text) {}
 
     /** A checkpoint entry and its byte position. */
@@ -72,20 +70,6 @@ final class SmallFiles {
             from += line.length() + 1;
         }
         return lines;
-    }
-
-    /** Returns the {@code name=value} lines in order, ignoring all others. */
-    static Map<String, Line> values(String text) {
-        Map<String, Line> values = new LinkedHashMap<>();
-        for (Line line : lines(text)) {
-            int equals = line.text().indexOf('=');
-            if (equals > 0 && !line.text().startsWith("#")) {
-                values.put(
-                        line.text().substring(0, equals),
-                        new Line(line.position(), line.text().substring(equals + 1)));
-            }
-        }
-        return values;
     }
 
     /**
