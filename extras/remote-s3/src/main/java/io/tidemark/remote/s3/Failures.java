@@ -40,6 +40,9 @@ final class Failures {
     private static final Set<String> FULL =
             Set.of("XMinioStorageFull", "XMinioAdminBucketQuotaExceeded", "QuotaExceeded");
 
+    /** Codes of MinIO and other servers that the SDK does not take for throttling. */
+    private static final Set<String> ALSO_THROTTLED = Set.of("SlowDownRead", "SlowDownWrite", "TooManyRequests");
+
     /** Report a request that was damaged on its way, or an identity provider that is down. The SDK repeats none. */
     private static final Set<String> ALSO_TRANSIENT = Set.of("IncompleteBody", "BadDigest", "IDPCommunicationError");
 
@@ -139,7 +142,7 @@ final class Failures {
 
     private static Kind kindOf(SdkServiceException response) {
         final int status = response.statusCode();
-        if (response.isThrottlingException()) {
+        if (response.isThrottlingException() || ALSO_THROTTLED.contains(codeOf(response))) {
             return Kind.THROTTLED;
         }
         if (response.isClockSkewException()) {

@@ -143,6 +143,11 @@ class S3RepliesTest {
         "403, RequestThrottled, THROTTLED, limits the rate",
         "509, BandwidthLimitExceeded, THROTTLED, limits the rate",
         "429, '', THROTTLED, limits the rate",
+        "503, SlowDownRead, THROTTLED, limits the rate",
+        "503, SlowDownWrite, THROTTLED, limits the rate",
+        "503, TooManyRequests, THROTTLED, limits the rate",
+        "503, Throttling, THROTTLED, limits the rate",
+        "503, RequestLimitExceeded, THROTTLED, limits the rate",
         "503, SlowDown, THROTTLED, 'status=503, code=SlowDown'"
     })
     @Tag("slow")
