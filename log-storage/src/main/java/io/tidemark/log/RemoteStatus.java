@@ -23,6 +23,14 @@ public record RemoteStatus(
         long lagOffsets,
         Duration lag,
         @Nullable StorageException error) {
+    /**
+     * Returns whether there is no {@link #error}. A restored backup accepts appends but uploads none, so it is
+     * unhealthy from its open on, until {@link ArchiveAdmin#reclaim} has made it the owner of the archive.
+     */
+    public boolean isHealthy() {
+        return error == null;
+    }
+
     /** What the uploader is doing. */
     public enum State {
         /** The store has not replied since the log was opened. */

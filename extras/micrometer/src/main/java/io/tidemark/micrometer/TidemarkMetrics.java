@@ -6,6 +6,8 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
+import io.tidemark.log.Log;
+import io.tidemark.log.RemoteStatus;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.metrics.Metric;
 import java.time.Duration;
@@ -88,6 +90,31 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
     }
 
     /**
+     * Creates a binder for the uploads of a standalone log, with a unique name in the tag {@code log}, and an interval
+     * of 5 seconds.
+     *
+     * @throws IllegalStateException if the log has no archive
+     */
+    public static TidemarkMetrics ofArchive(Log log, String name) {
+        Objects.requireNonNull(log.remoteStatus());
+        return new TidemarkMetrics(() -> gaugesOf(log.remoteStatus()), Tags.of("log", name), DEFAULT_INTERVAL);
+    }
+
+    private static List<Metric> gaugesOf(RemoteStatus status) {
+        boolean isFenced = status.state() == RemoteStatus.State.FENCED;
+        long lagSeconds = status.lag().toSeconds();
+        return List.of(
+                gauge("archive.healthy", "1 if the uploads and the archive have no error", status.isHealthy() ? 1 : 0),
+                gauge("archive.fenced", "1 if uploads have stopped until an operator acts", isFenced ? 1 : 0),
+                gauge("archive.lag.offsets", "Offsets that are not in the archive", status.lagOffsets()),
+                gauge("archive.lag.seconds", "How long the oldest record has waited for its upload", lagSeconds));
+    }
+
+    private static Metric gauge(String name, String help, long value) {
+        return new Metric(name, help, Metric.Type.GAUGE, Map.of(), value, null);
+    }
+
+    /**
      * Registers the current series. A binder may serve several registries.
      *
      * @throws IllegalStateException if the binder is closed
@@ -125,8 +152,7 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
         }
         int omitted = snapshot.size() - kept.size();
         if (omitted > 0) {
-            String help = "Series without a meter, because their name has too many";
-            kept.add(new Metric("series.omitted", help, Metric.Type.GAUGE, Map.of(), omitted, null));
+            kept.add(gauge("series.omitted", "Series without a meter, because their name has too many", omitted));
             if (!hasWarnedOfLimit) {
                 hasWarnedOfLimit = true;
                 counts.values().removeIf(count -> count <= seriesPerNameMax);

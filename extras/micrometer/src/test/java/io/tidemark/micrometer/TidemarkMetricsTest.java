@@ -14,6 +14,8 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
+import io.tidemark.log.Log;
+import io.tidemark.log.LogConfig;
 import io.tidemark.metrics.Metric;
 import io.tidemark.watchdog.TestDeadline;
 import java.nio.file.Path;
@@ -23,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -58,6 +61,38 @@ class TidemarkMetricsTest {
         assertEquals(List.of(), registry.getMeters());
         await(() -> Thread.getAllStackTraces().keySet().stream()
                 .noneMatch(thread -> thread.getName().equals("tidemark-micrometer")));
+    }
+
+    @Test
+    void shouldShowThatARestoredBackupDoesNotUpload() throws InterruptedException {
+        LogConfig config =
+                LogConfig.builder().remote(root.resolve("archive").toString()).build();
+        try (Log log = Log.openShared(root.resolve("log"), config)) {
+            log.append(new byte[1]);
+            log.upload(TestDeadline.DEADLINE);
+            log.backup(root.resolve("backup"));
+            assertEquals(List.of(1.0, 0.0, 0.0), archiveGauges(log));
+        }
+        try (Log log = Log.open(root.resolve("backup"))) {
+            log.append(new byte[1]);
+            assertEquals(List.of(0.0, 1.0, 1.0), archiveGauges(log));
+        }
+        try (Log log = Log.open(root.resolve("plain"))) {
+            assertThrows(IllegalStateException.class, () -> TidemarkMetrics.ofArchive(log, "plain"));
+        }
+    }
+
+    private static List<Double> archiveGauges(Log log) {
+        MeterRegistry registry = new SimpleMeterRegistry();
+        try (TidemarkMetrics binder = TidemarkMetrics.ofArchive(log, "orders")) {
+            binder.bindTo(registry);
+            return Stream.of("healthy", "fenced", "lag.offsets")
+                    .map(name -> registry.get("tidemark.archive." + name)
+                            .tag("log", "orders")
+                            .gauge()
+                            .value())
+                    .toList();
+        }
     }
 
     @Test

@@ -1,23 +1,30 @@
 package io.tidemark.tools;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
+import io.tidemark.log.RemoteStatus;
+import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the commands of the guide to backups. */
 class LogBackupCommandTest {
@@ -67,6 +74,40 @@ class LogBackupCommandTest {
         follow("log backup BACKUP DIR");
         try (Log log = Log.open(root.resolve("DIR"))) {
             assertEquals("three plums", new String(log.read(1, 1).get(0).value(), UTF_8));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "log", "orders"})
+    @Tag("slow")
+    void shouldPrintTheStepThatLetsARestoredLogUpload(String name) throws Exception {
+        withArchivedLog(name, log -> log.append(new byte[1]));
+        String step = follow("log backup DIR BACKUP").out().split("'", -1)[1];
+        assertTrue(run(0, "log backup DIR BACKUP --json").out().contains("\"afterRestore\":\"" + step + "\""));
+        Files.move(root.resolve("DIR"), root.resolve("old"));
+        assertTrue(follow("log backup BACKUP DIR").out().contains(step));
+        withArchivedLog(name, log -> {
+            assertEquals(RemoteStatus.State.FENCED, log.remoteStatus().state());
+            assertFalse(log.remoteStatus().isHealthy());
+            log.append(new byte[1]);
+            assertEquals(1, log.remoteStatus().lagOffsets());
+        });
+
+        run(0, step.substring("tidemark ".length()));
+        withArchivedLog(name, log -> {
+            assertEquals(2, assertDoesNotThrow(() -> log.upload(TestDeadline.DEADLINE)));
+            assertTrue(log.remoteStatus().isHealthy());
+        });
+    }
+
+    /** An empty name selects the standalone log. */
+    private void withArchivedLog(String name, Consumer<Log> action) {
+        Path dir = root.resolve("DIR");
+        LogConfig config =
+                LogConfig.builder().remote(root.resolve("archive").toString()).build();
+        try (LogStore store = name.isEmpty() ? null : LogStore.open(dir, LogStoreConfig.defaults());
+                Log log = store == null ? Log.openShared(dir, config) : store.openShared(name, config)) {
+            action.accept(log);
         }
     }
 

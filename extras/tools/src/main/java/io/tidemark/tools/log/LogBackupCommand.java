@@ -8,6 +8,7 @@ import io.tidemark.tools.cli.SafeText;
 import io.tidemark.tools.cli.Subcommand;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -59,6 +60,16 @@ final class LogBackupCommand extends Subcommand implements Callable<Integer> {
                     + (report.startOffset() - 1) + " are only in the archive "
                     + report.archive().orElseThrow()));
         }
+        restoreStep(report)
+                .ifPresent(step -> out().println(
+                                "  a restored copy does not upload to its archive; if the original is gone, run '"
+                                        + step + "' on the restored directory before you start the application"));
+    }
+
+    private static Optional<String> restoreStep(BackupReport report) {
+        String name = report.log().topic();
+        return report.archive()
+                .map(archive -> "tidemark remote reclaim DIR" + (name.equals("log") ? "" : " --name " + name));
     }
 
     private static void write(JsonGenerator json, BackupReport report) throws IOException {
@@ -70,6 +81,10 @@ final class LogBackupCommand extends Subcommand implements Callable<Integer> {
         json.writeNumberField("copiedBytes", report.copiedBytes());
         json.writeStringField("archive", report.archive().orElse(null));
         json.writeNumberField("archiveStartOffset", report.archiveStartOffset());
+        Optional<String> step = restoreStep(report);
+        if (step.isPresent()) {
+            json.writeStringField("afterRestore", step.get());
+        }
         json.writeEndObject();
     }
 }
