@@ -214,9 +214,9 @@ class ArchiveOwnerTest {
             case "chmod" ->
                 Files.setPosixFilePermissions(
                         path("log/log-0/partition.metadata"), PosixFilePermissions.fromString("rw-rw-r--"));
-            case "inodes" -> changeHome("log", home -> new Home(1, 2, home.changedMs(), home.path(), false));
+            case "inodes" -> changeHome("log", home -> new Home(1, 2, home.changedMs(), 0, home.path(), false));
             case "host" ->
-                changeHome("log", home -> new Home(1, 2, 3, path("log/log-0").toString(), true));
+                changeHome("log", home -> new Home(1, 2, 3, 0, path("log/log-0").toString(), true));
             default -> {}
         }
         assertOwner("log", store, 100);
@@ -229,7 +229,8 @@ class ArchiveOwnerTest {
         spill(crashed.openShared("log", tiered(store).build()), 20);
         crashed.abandon();
         Files.move(path("old"), path("log"));
-        changeHome("log", home -> new Home(home.directoryInode(), home.fileInode(), 3, home.path(), false));
+        changeHome(
+                "log", home -> new Home(home.directoryInode(), home.fileInode(), 3, home.bornMs(), home.path(), false));
         memory.use(DOWN);
         try (Log log = open("log", tiered(store).remoteTimeout(BRIEF))) {
             append(log, 1);
@@ -244,7 +245,7 @@ class ArchiveOwnerTest {
         write("log");
         copy("log", "elsewhere");
         final String place = path("elsewhere/log-0").toRealPath().toString();
-        changeHome("elsewhere", home -> new Home(1, 2, 3, place, wasClosed));
+        changeHome("elsewhere", home -> new Home(1, 2, 3, 0, place, wasClosed));
         write("log");
         try (Log copy = open("elsewhere")) {
             assertFails(WriterFencedException.class, "remoteEndOffset=200", () -> append(copy, 1));

@@ -210,6 +210,8 @@ class FormatDocumentTest {
                 Map.of("version", "1", "cluster.id", "cluster-a", "node.id", "3", "directory.id", idText(directoryId)),
                 FormatReader.values(Files.readAllLines(data.resolve("meta.properties"))));
         final Map<String, String> state = FormatReader.values(FormatReader.sealed(data.resolve("tidemark.properties")));
+        // Only some platforms know it.
+        state.remove("bornMs");
         assertEquals(new TreeSet<>(STATE_KEYS), new TreeSet<>(state.keySet()));
         assertEquals(
                 List.of("1", "1", "6", "6", "6", "false", "8"),

@@ -8,8 +8,8 @@ import java.math.BigInteger;
 import java.nio.file.Path;
 
 /**
- * What tells the files of a log from a copy of them. A copy has other inodes and a later ctime. A rename, a change of
- * owner or mode, and a new mount each leave one of the two as it was. Each value is 0 where the platform lacks it.
+ * What tells the files of a log from a copy of them. A copy has another ctime, and other inodes or birth times. A
+ * rename, a change of owner or mode, and a new mount each change only one of the two. A value is 0 if it is unknown.
  *
  * @param directoryInode of the log's directory
  * @param boundsInode of {@code tidemark.bounds}, which the log overwrites in place
@@ -25,6 +25,8 @@ public record FileIdentity(long directoryInode, long boundsInode, long idInode, 
             BigInteger.valueOf(FACTOR).modInverse(BigInteger.TWO.pow(Long.SIZE)).longValue();
     /** A file system with higher inode numbers is rare. One random number in 500,000 is below this. */
     private static final long INODE_MAX = 1L << 44;
+    /** In February 1970. A lower number is no birth time; see {@link Bound#BORN_MS}. */
+    private static final long BORN_MS_MIN = 1L << 32;
 
     public static FileIdentity of(FileSystem fileSystem, Path logDirectory) {
         final Path id = LogFile.PARTITION_METADATA.in(logDirectory);
@@ -44,7 +46,28 @@ public record FileIdentity(long directoryInode, long boundsInode, long idInode, 
      * Whether both files are others than those that a bounds file has recorded. One new file proves nothing, because a
      * crash during a recovery leaves a new {@code partition.metadata}.
      */
-    public boolean areNew(LowerBounds bounds) {
+    public boolean areNew(FileSystem fileSystem, Path logDirectory, LowerBounds bounds) {
+        final boolean isIdChanged = bounds.get(Bound.CHANGED_MS) != changedMs;
+        return (hasNewInodes(bounds) && fileSystem.hasStableInodes(logDirectory))
+                || (isIdChanged
+                        && hasOtherBirth(fileSystem, LogFile.BOUNDS.in(logDirectory), bounds.get(Bound.BORN_MS)));
+    }
+
+    /**
+     * Whether a file's birth time and a stored one are both known, and differ. A new volume gives out the inode numbers
+     * of the old one, and a file often gets the number of one that was just deleted. Some versions of Btrfs
+     * can lose a birth time in a power failure, so those of copy-on-write file systems do not count.
+     */
+    public static boolean hasOtherBirth(FileSystem fileSystem, Path path, long storedMs) {
+        final long bornMs = fileSystem.bornMs(path);
+        if (Math.min(bornMs, storedMs) < BORN_MS_MIN || bornMs == storedMs) {
+            return false;
+        }
+        final Path directory = fileSystem.isDirectory(path) ? path : path.resolveSibling("");
+        return fileSystem.hasStableFileKeys(directory) && !fileSystem.isCopyOnWrite(directory);
+    }
+
+    private boolean hasNewInodes(LowerBounds bounds) {
         final long stored = bounds.get(Bound.INODES);
         if (idInode == 0 || stored == inodes()) {
             return false;

@@ -63,8 +63,8 @@ public final class LowerBounds {
         RUN("run"),
         INODES("inodes"),
         CHANGED_MS("changedMs"),
-        /** Only release 0.5 reads it. */
-        ACCESS("access");
+        /** The birth time of this file. Releases 0.5 and 0.6 accept no further line, and write a 32-bit hash here. */
+        BORN_MS("access");
 
         private final String key;
 
@@ -450,11 +450,10 @@ public final class LowerBounds {
 
     private void writeTo(FileHandle handle, Path file) throws IOException {
         if (isClaimed && !isTrimmed) {
-            final Path logDirectory = SmallFile.parentOf(file);
-            final FileIdentity identity = FileIdentity.of(fileSystem, logDirectory);
+            final FileIdentity identity = FileIdentity.of(fileSystem, SmallFile.parentOf(file));
             put(Bound.INODES, identity.inodes());
             put(Bound.CHANGED_MS, identity.changedMs());
-            put(Bound.ACCESS, fileSystem.accessHash(LogFile.PARTITION_METADATA.in(logDirectory)) & Long.MAX_VALUE);
+            put(Bound.BORN_MS, fileSystem.bornMs(file));
         }
         put(Bound.LAST_SEGMENT, lastSegment);
         handle.write(encode(), 0);

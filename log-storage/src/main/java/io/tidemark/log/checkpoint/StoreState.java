@@ -165,7 +165,8 @@ public record StoreState(
                 + "\ncontrollerEpoch="
                 + controllerEpoch + "\ntimeMs=" + clock.timeMs() + "\nnanoTime=" + clock.nanoTime() + "\nwallClock="
                 + clock.wallClock().encode() + "\nfilesPlacedMs=" + copy.filesPlacedMs() + "\ncopiedAt="
-                + copy.copiedAt() + "\nrecordsImports=" + recordsImports + "\n" + encodeBounds();
+                + copy.copiedAt() + "\nrecordsImports=" + recordsImports + "\n"
+                + (copy.bornMs() == 0 ? "" : "bornMs=" + copy.bornMs() + "\n") + encodeBounds();
     }
 
     /** Only release 0.5 reads the last two lines. With these values, it takes no bounds file of 0.4 for a copy. */
@@ -218,6 +219,7 @@ public record StoreState(
                             WallClockHistory.parse(values.getOrDefault("wallClock", ""))),
                     new CopyEvidence(
                             Long.parseLong(values.getOrDefault("filesPlacedMs", "0")),
+                            Long.parseLong(values.getOrDefault("bornMs", "0")),
                             Long.parseLong(values.getOrDefault("copiedAt", "0")),
                             Long.parseLong(values.getOrDefault("manifestsSince", "-1"))),
                     Boolean.parseBoolean(values.get("recordsImports")),

@@ -151,6 +151,17 @@ public interface FileSystem {
     }
 
     /**
+     * Returns a file's birth time, which tells it from a copy that has the same inode number. Without {@linkplain
+     * #hasStableFileKeys stable keys}, the time may also change by itself, as at an overlay's copy-up. Writes nothing.
+     *
+     * @param path the path of the file or directory
+     * @return milliseconds since the epoch; 0 if unknown, which is the default
+     */
+    default long bornMs(Path path) {
+        return 0;
+    }
+
+    /**
      * Returns a file's inode number, which survives a rename, a change of owner and a restart, but not a copy. On a
      * file system without {@linkplain #hasStableInodes stable inodes}, the number may also change by itself.
      *
@@ -172,7 +183,7 @@ public interface FileSystem {
     }
 
     /**
-     * Returns a number that changes with a file's owner, group or mode.
+     * Returns a number that changes with a file's owner, group or mode. Logs do not depend on it.
      *
      * @param path the path of the file or directory
      * @return 0 if unknown, which is the default

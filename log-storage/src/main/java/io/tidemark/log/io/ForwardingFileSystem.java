@@ -119,6 +119,11 @@ public abstract class ForwardingFileSystem implements FileSystem {
     }
 
     @Override
+    public long bornMs(Path path) {
+        return delegate.bornMs(translate(path));
+    }
+
+    @Override
     public long inode(Path path) {
         return delegate.inode(translate(path));
     }

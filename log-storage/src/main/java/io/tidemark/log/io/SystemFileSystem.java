@@ -43,6 +43,8 @@ public final class SystemFileSystem implements FileSystem {
     private static final ProcessLimits LIMITS = new ProcessLimits(Path.of("/proc"));
     private static final boolean LIMITS_SIZES =
             LIMITS.limitsSizes() || "32".equals(System.getProperty("sun.arch.data.model"));
+    private static final boolean IS_LINUX = "Linux".equals(System.getProperty("os.name"));
+    private static final String BIRTH = "unix:dev,creationTime,lastModifiedTime";
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
     /** Creates an instance. */
@@ -212,30 +214,46 @@ public final class SystemFileSystem implements FileSystem {
 
     @Override
     public long statusChangedMs(Path path) {
-        try {
-            return ((FileTime) Files.getAttribute(path, "unix:ctime")).toMillis();
-        } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
+        return attributes(path, "unix:ctime").get("ctime") instanceof FileTime time ? time.toMillis() : 0;
+    }
+
+    /** Known only on Linux. macOS lowers a birth time with the mtime, and Windows reuses it for a name. */
+    @Override
+    public long bornMs(Path path) {
+        final Map<String, Object> file = attributes(path, BIRTH);
+        if (!IS_LINUX || !(file.get("creationTime") instanceof FileTime born)) {
             return 0;
         }
+        // A JDK that lacks the birth time returns 0 or the mtime. A new file has its mtime as its true birth time, so
+        // a directory above it on the same device must then show that the two can differ.
+        for (Path at = path.toAbsolutePath(); at != null; at = at.getParent()) {
+            final Map<String, Object> witness = at.equals(path) ? file : attributes(at, BIRTH);
+            if (Objects.equals(witness.get("dev"), file.get("dev"))
+                    && !Objects.equals(witness.get("creationTime"), witness.get("lastModifiedTime"))) {
+                return Math.max(0, born.toMillis());
+            }
+        }
+        return 0;
     }
 
     @Override
     public long accessHash(Path path) {
-        try {
-            final Map<String, Object> access = Files.readAttributes(path, "unix:uid,gid,mode");
-            return Integer.toUnsignedLong(
-                    (access.get("uid") + ":" + access.get("gid") + ":" + access.get("mode")).hashCode());
-        } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
-            return 0;
-        }
+        final Map<String, Object> access = attributes(path, "unix:uid,gid,mode");
+        final String text = access.get("uid") + ":" + access.get("gid") + ":" + access.get("mode");
+        return access.isEmpty() ? 0 : Integer.toUnsignedLong(text.hashCode());
     }
 
     @Override
     public long inode(Path path) {
+        return (Long) attributes(path, "unix:ino").getOrDefault("ino", 0L);
+    }
+
+    /** Returns none if the file is missing or the platform lacks them. */
+    private static Map<String, Object> attributes(Path path, String names) {
         try {
-            return (Long) Files.getAttribute(path, "unix:ino");
+            return Files.readAttributes(path, names);
         } catch (final IOException | UnsupportedOperationException | IllegalArgumentException unknown) {
-            return 0;
+            return Map.of();
         }
     }
 

@@ -48,7 +48,7 @@ public record OriginEvidence(Checkpointed store, LowerBounds bounds, long logByt
         final Set<Sign> signs = EnumSet.noneOf(Sign.class);
         if (bounds.isTied()) {
             final FileIdentity files = FileIdentity.of(fileSystem, logDir);
-            if (files.areNew(bounds) && fileSystem.hasStableInodes(logDir)) {
+            if (files.areNew(fileSystem, logDir, bounds)) {
                 signs.add(Sign.NEW_FILES);
             }
             if (files.changedMs() != bounds.get(Bound.CHANGED_MS)

@@ -174,7 +174,10 @@ public final class RemoteRange {
     /** Records a clean close, after which a copy of the original's directory may be a move. */
     public void recordClose() throws IOException {
         final Attached now = attached;
-        if (now != null && now.file.home().hasFilesOf(home())) {
+        if (now != null
+                && now.file
+                        .home()
+                        .isOf(context.files().fileSystem(), context.files().directory())) {
             update(file -> file.with(home().closed(true), file.standing()), false);
         }
     }

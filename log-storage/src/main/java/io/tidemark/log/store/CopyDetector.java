@@ -17,9 +17,11 @@ import java.util.List;
  * <p>A copy that does not keep times writes the identity file again. One that keeps them sets back the mtime of a
  * segment, and also that of the identity file or of the log's directory. One old mtime alone is therefore no copy. A
  * recursive change of owner or mode counts as one. A block-level snapshot does not, but it needs a new mount.
+ * Another birth time of the identity file shows a copy even on a machine whose clock is behind.
  */
 final class CopyDetector {
     private final FileSystem fileSystem;
+    private final Path identityFile;
     private final CopyEvidence stored;
     private final boolean isTouched;
     private long placedMs;
@@ -29,14 +31,16 @@ final class CopyDetector {
     CopyDetector(FileSystem fileSystem, Path directory, CopyEvidence stored) throws IOException {
         this.fileSystem = fileSystem;
         this.stored = stored;
-        final Path identityFile = LogFile.META.in(directory);
+        identityFile = LogFile.META.in(directory);
         placedMs = fileSystem.statusChangedMs(identityFile);
-        isTouched = stored.isLater(placedMs);
+        areFilesReplaced = placedMs != stored.filesPlacedMs()
+                && FileIdentity.hasOtherBirth(fileSystem, identityFile, stored.bornMs());
+        isTouched = areFilesReplaced || stored.isLater(placedMs);
         if (placedMs == 0) {
             return;
         }
         final List<TopicPartition> logs = new LogDirectories(fileSystem, directory).existing();
-        areFilesReplaced = isTouched && (logs.isEmpty() || !isSetBack(identityFile));
+        areFilesReplaced |= isTouched && (logs.isEmpty() || !isSetBack(identityFile));
         for (final TopicPartition log : logs) {
             final Path logDir = directory.resolve(log.toString());
             if (isTouched || isSetBack(logDir)) {
@@ -70,8 +74,9 @@ final class CopyDetector {
         return areFilesReplaced;
     }
 
-    /** Returns the time to store for the next run. */
-    long placedMs() {
-        return placedMs;
+    /** Returns what to store for the next run. The store itself rewrites the identity file when it is bound. */
+    CopyEvidence evidence(long copiedAt, long boundsSince) {
+        final long latestMs = Math.max(placedMs, fileSystem.statusChangedMs(identityFile));
+        return new CopyEvidence(latestMs, fileSystem.bornMs(identityFile), copiedAt, boundsSince);
     }
 }

@@ -5,7 +5,6 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.CleanShutdownMarker;
-import io.tidemark.log.checkpoint.CopyEvidence;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.RecoveredMarker;
@@ -424,8 +423,6 @@ public final class StoreMetadata {
     private void begin(
             long run, long incarnation, long intactSince, long storedSince, boolean lossPossible, long copiedAt)
             throws IOException {
-        // The store itself rewrites the identity file when it is bound.
-        final long placedMs = Math.max(copies.placedMs(), fileSystem.statusChangedMs(LogFile.META.in(directory)));
         final StoreState begun = new StoreState(
                 run,
                 incarnation,
@@ -437,7 +434,7 @@ public final class StoreMetadata {
                 mountId,
                 state.controllerEpoch(),
                 clock.checkpoint(),
-                new CopyEvidence(placedMs, copiedAt, isBrokers() || incarnation >= 0 ? -1 : stateAtOpen.boundsSince()),
+                copies.evidence(copiedAt, isBrokers() || incarnation >= 0 ? -1 : stateAtOpen.boundsSince()),
                 recordsImports,
                 state.lostLogs(),
                 state.features());

@@ -12,7 +12,10 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
 import java.util.Objects;
+import java.util.Set;
 import org.apache.zookeeper.server.persistence.SnapStream;
 import org.apache.zookeeper.server.persistence.Util;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
@@ -21,11 +24,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Locks a member's directory, and stores its identity beside the snapshots, so that both are copied and deleted
- * together. The file records its own inode, which a copy does not keep. One thread at a time may write.
+ * together. The file records its own inode and birth time, which a copy does not both keep. One thread at a time may
+ * write.
  */
 final class IdentityFile implements IdentityStore, Closeable {
     private static final int FORMAT = 1;
     private static final String NAME = "member.properties";
+    /** Types whose birth times last. An overlay changes them at a copy-up, and Btrfs may at a power failure. */
+    private static final Set<String> STABLE_BIRTHS = Set.of("ext3", "ext4", "xfs", "f2fs", "tmpfs");
 
     private final Path snapshots;
     private final Path file;
@@ -85,11 +91,16 @@ final class IdentityFile implements IdentityStore, Closeable {
                         + ", version=" + fields.text("version") + "; use that release");
             }
             Identity stored = Identity.decode(fields);
-            boolean isCopied = stored.copy() == Copy.NO && !fields.text("inode").equals(inode(file));
-            return isCopied ? stored.with(Copy.SUSPECTED) : stored;
+            return stored.copy() == Copy.NO && isCopy(fields) ? stored.with(Copy.SUSPECTED) : stored;
         } catch (IllegalArgumentException corrupt) {
             throw new IOException("the member's identity is corrupt: file=" + file + ": " + corrupt.getMessage());
         }
+    }
+
+    private boolean isCopy(Fields stored) throws IOException {
+        long thenMs = Long.parseLong(stored.optional("bornMs").orElse("0"));
+        long nowMs = bornMs(file);
+        return !stored.text("inode").equals(inode(file)) || (thenMs > 0 && nowMs > 0 && thenMs != nowMs);
     }
 
     /** Sets the files through which writes go, so that a failed one stops the member. Call it before {@link #write}. */
@@ -109,7 +120,7 @@ final class IdentityFile implements IdentityStore, Closeable {
         Path temporary = Path.of(file + MemberFiles.TEMPORARY_SUFFIX);
         Files.write(temporary, new byte[0]);
         Fields fields = identity.encode().put("version", FORMAT).put("inode", inode(temporary));
-        Files.write(temporary, fields.toBytes(), APPEND);
+        Files.write(temporary, fields.put("bornMs", bornMs(temporary)).toBytes(), APPEND);
         DurableFiles.force(temporary);
         DurableFiles.rename(temporary, file);
     }
@@ -123,6 +134,31 @@ final class IdentityFile implements IdentityStore, Closeable {
     private static String inode(Path path) throws IOException {
         boolean hasInodes = path.getFileSystem().supportedFileAttributeViews().contains("unix");
         return hasInodes ? String.valueOf(Files.getAttribute(path, "unix:ino")) : "";
+    }
+
+    /**
+     * Returns 0 if the birth time is unknown. A JDK that lacks it may return the mtime, so the file or a directory
+     * above it on the same device must show that the two can differ.
+     */
+    private static long bornMs(Path path) {
+        try {
+            if (!"Linux".equals(System.getProperty("os.name"))
+                    || !STABLE_BIRTHS.contains(
+                            Files.getFileStore(path.resolveSibling("")).type())) {
+                return 0;
+            }
+            Object device = Files.getAttribute(path, "unix:dev");
+            for (Path at = path.toAbsolutePath(); at != null; at = at.getParent()) {
+                BasicFileAttributes witness = Files.readAttributes(at, BasicFileAttributes.class);
+                if (device.equals(Files.getAttribute(at, "unix:dev"))
+                        && !witness.creationTime().equals(witness.lastModifiedTime())) {
+                    return ((FileTime) Files.getAttribute(path, "creationTime")).toMillis();
+                }
+            }
+        } catch (IOException unknown) {
+            // There is no mount table, as in a chroot.
+        }
+        return 0;
     }
 
     @Override

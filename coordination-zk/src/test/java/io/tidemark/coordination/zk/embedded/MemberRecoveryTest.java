@@ -11,6 +11,7 @@ import java.net.URI;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -215,6 +216,27 @@ class MemberRecoveryTest {
             snapshot();
             assertEquals(1, file.epoch());
             assertEquals(added, file.resolve(uri, 4));
+        }
+    }
+
+    @Test
+    void shouldSuspectACopyWithTheSameInodeOnlyByAnotherKnownBirthTime() throws IOException {
+        MemberList uri = MemberList.parse(URI.create("zk+embedded://h1,h2,h3/t"));
+        Roster roster = Roster.first(uri.all());
+        Identity identity = Identity.initial(roster.withId(1).orElseThrow(), roster, "token");
+        Path path = root.resolve("version-2/member.properties");
+        try (IdentityFile file = IdentityFile.lock(root)) {
+            file.writeThrough(files);
+            file.write(identity);
+            Files.setLastModifiedTime(path, FileTime.fromMillis(1000));
+            assertEquals(identity, file.read());
+
+            Fields stored = Fields.parse(Files.readAllBytes(path));
+            long bornMs = stored.number("bornMs");
+            Files.write(path, stored.put("bornMs", 0).toBytes());
+            assertEquals(identity, file.read());
+            Files.write(path, stored.put("bornMs", bornMs + 1).toBytes());
+            assertEquals(bornMs == 0 ? identity : identity.with(Identity.Copy.SUSPECTED), file.read());
         }
     }
 

@@ -20,12 +20,13 @@ import java.util.Objects;
  * @param directoryInode of the log's directory; 0 if unknown
  * @param fileInode of the bounds file; 0 if unknown. A new directory often gets the inode of one that was just deleted.
  * @param changedMs 0 if unknown
+ * @param bornMs of the log's directory, because a new log has no bounds file yet; 0 if unknown
  * @param path of the log's directory, without symbolic links
  * @param isClosed whether the owner has closed the log
  */
-public record Home(long directoryInode, long fileInode, long changedMs, String path, boolean isClosed) {
+public record Home(long directoryInode, long fileInode, long changedMs, long bornMs, String path, boolean isClosed) {
     /** For a log that has not recorded its home. It counts as the original. */
-    public static final Home UNKNOWN = new Home(0, 0, 0, "", false);
+    public static final Home UNKNOWN = new Home(0, 0, 0, 0, "", false);
 
     /** A number that no file has. */
     private static final long NO_INODE = -1;
@@ -37,16 +38,17 @@ public record Home(long directoryInode, long fileInode, long changedMs, String p
             return UNKNOWN;
         }
         final Path path = StoreLocation.resolved(logDirectory.toAbsolutePath());
-        return new Home(files.directoryInode(), files.boundsInode(), files.changedMs(), path.toString(), false);
+        final long bornMs = fileSystem.bornMs(logDirectory);
+        return new Home(files.directoryInode(), files.boundsInode(), files.changedMs(), bornMs, path.toString(), false);
     }
 
     public Home closed(boolean isNowClosed) {
-        return new Home(directoryInode, fileInode, changedMs, path, isNowClosed && directoryInode != 0);
+        return new Home(directoryInode, fileInode, changedMs, bornMs, path, isNowClosed && directoryInode != 0);
     }
 
     /** Returns what a backup stores. It is the copy of a running log, whichever inodes its own copies get. */
     public Home ofBackup() {
-        return new Home(NO_INODE, NO_INODE, NO_INODE, path, false);
+        return new Home(NO_INODE, NO_INODE, NO_INODE, 0, path, false);
     }
 
     /** Decides what a directory is, given its file. */
@@ -56,7 +58,7 @@ public record Home(long directoryInode, long fileInode, long changedMs, String p
         if (then.directoryInode == 0 || now.directoryInode == 0) {
             return then.directoryInode == NO_INODE ? Origin.COPY : Origin.ORIGINAL;
         }
-        final boolean areFilesNew = now.hasOtherFilesThan(then);
+        final boolean areFilesNew = then.isReplacedIn(fileSystem, logDirectory);
         if (!now.path.equals(then.path) && isOriginalThere(fileSystem, logDirectory, file, areFilesNew)) {
             return Origin.CLONE;
         }
@@ -67,13 +69,16 @@ public record Home(long directoryInode, long fileInode, long changedMs, String p
     }
 
     /** Whether this is the home of a directory. */
-    public boolean hasFilesOf(Home now) {
-        return path.equals(now.path) && !now.hasOtherFilesThan(this);
+    public boolean isOf(FileSystem fileSystem, Path logDirectory) {
+        return path.equals(of(fileSystem, logDirectory).path) && !isReplacedIn(fileSystem, logDirectory);
     }
 
-    private boolean hasOtherFilesThan(Home then) {
-        final boolean isFileNew = then.fileInode != 0 && fileInode != then.fileInode;
-        return (directoryInode != then.directoryInode || isFileNew) && changedMs != then.changedMs;
+    private boolean isReplacedIn(FileSystem fileSystem, Path logDirectory) {
+        final FileIdentity now = FileIdentity.of(fileSystem, logDirectory);
+        return now.changedMs() != changedMs
+                && (now.directoryInode() != directoryInode
+                        || (fileInode != 0 && now.boundsInode() != fileInode)
+                        || FileIdentity.hasOtherBirth(fileSystem, logDirectory, bornMs));
     }
 
     /** A copy that was put in the place of a renamed original counts once it has become the owner. */
@@ -92,7 +97,7 @@ public record Home(long directoryInode, long fileInode, long changedMs, String p
             final String logId = file.manifest().writer().logId();
             return (other.location().equals(file.location())
                             || other.manifest().writer().logId().equals(logId))
-                    && (areFilesNew || !of(fileSystem, place).hasOtherFilesThan(other.home()));
+                    && (areFilesNew || !other.home().isReplacedIn(fileSystem, place));
         } catch (final IOException | InvalidPathException unreadable) {
             // It may belong to another user.
             return areFilesNew;

@@ -32,9 +32,9 @@ public record RemoteFile(String location, long deletedBelow, Manifest manifest, 
     /** Release 0.4 needs these lines at the end, and ignores those before them. */
     private static final Pattern OWN_LINES = Pattern.compile("\nlocation=([^\n]+)\ndeletedBelow=(\\d+)\n$");
 
-    /** Release 0.5 has a host name before the path. */
+    /** Release 0.5 has a host name before the path. Releases up to 0.6 drop the birth time. */
     private static final Pattern HOME =
-            Pattern.compile("\nhome=(-?\\d+) (-?\\d+) (-?\\d+) \\S* (\\S*) (open|closed)\n");
+            Pattern.compile("\nhome=(-?\\d+) (-?\\d+) (-?\\d+) \\S* (\\S*) (open|closed)\n(?:bornMs=(\\d+)\n)?");
 
     private static final Pattern STANDING = Pattern.compile("\nstanding=([0-9a-f]*) (\\d+) (\\d+) ([^\n]*)\n");
 
@@ -56,6 +56,7 @@ public record RemoteFile(String location, long deletedBelow, Manifest manifest, 
                         Long.parseLong(line.group(1)),
                         Long.parseLong(line.group(2)),
                         Long.parseLong(line.group(3)),
+                        line.group(6) == null ? 0 : Long.parseLong(line.group(6)),
                         URLDecoder.decode(line.group(4), UTF_8),
                         line.group(5).equals("closed"))
                 : Home.UNKNOWN;
@@ -74,7 +75,8 @@ public record RemoteFile(String location, long deletedBelow, Manifest manifest, 
         if (!home.equals(Home.UNKNOWN)) {
             text.append("home=" + home.directoryInode() + " " + home.fileInode() + " " + home.changedMs() + "  "
                     + URLEncoder.encode(home.path(), UTF_8).replace("%2F", "/")
-                    + (home.isClosed() ? " closed\n" : " open\n"));
+                    + (home.isClosed() ? " closed\n" : " open\n")
+                    + (home.bornMs() == 0 ? "" : "bornMs=" + home.bornMs() + "\n"));
         }
         if (!standing.equals(Standing.OWNER)) {
             text.append("standing=" + standing.token() + " " + standing.sharedEnd() + " " + standing.archivedEnd() + " "
