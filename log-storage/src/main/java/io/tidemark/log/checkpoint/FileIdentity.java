@@ -43,14 +43,14 @@ public record FileIdentity(long directoryInode, long boundsInode, long idInode, 
     }
 
     /**
-     * Whether both files are others than those that a bounds file has recorded. One new file proves nothing, because a
-     * crash during a recovery leaves a new {@code partition.metadata}.
+     * Whether the bounds file is another file than the one that wrote its content. A new {@code partition.metadata}
+     * proves nothing, because a crash during a recovery leaves one. Nor does an old one, which rsync skips.
      */
-    public boolean areNew(FileSystem fileSystem, Path logDirectory, LowerBounds bounds) {
-        final boolean isIdChanged = bounds.get(Bound.CHANGED_MS) != changedMs;
+    public boolean areNew(FileSystem fileSystem, Path logDirectory, LowerBounds bounds) throws IOException {
+        final Path file = LogFile.BOUNDS.in(logDirectory);
         return (hasNewInodes(bounds) && fileSystem.hasStableInodes(logDirectory))
-                || (isIdChanged
-                        && hasOtherBirth(fileSystem, LogFile.BOUNDS.in(logDirectory), bounds.get(Bound.BORN_MS)));
+                || ((bounds.get(Bound.CHANGED_MS) != changedMs || isChangedAfterWrite(fileSystem, file))
+                        && hasOtherBirth(fileSystem, file, bounds.get(Bound.BORN_MS)));
     }
 
     /**
@@ -74,8 +74,8 @@ public record FileIdentity(long directoryInode, long boundsInode, long idInode, 
         }
         // The inode that partition.metadata had if the bounds file is still the same file.
         final long impliedIdInode = ((stored - boundsInode) * FACTOR_INVERSE) & Long.MAX_VALUE;
-        final boolean isIdSame = stored / FACTOR == idInode && bounds.get(Bound.CHANGED_MS) == changedMs;
-        return impliedIdInode >= INODE_MAX && !isIdSame;
+
+        return impliedIdInode >= INODE_MAX;
     }
 
     /** Whether a file was renamed, or its mtime, owner or mode was set, after its last write. */

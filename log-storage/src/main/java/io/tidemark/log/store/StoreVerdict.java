@@ -102,7 +102,7 @@ public final class StoreVerdict {
     }
 
     private LogState check(StoreMetadata metadata, TopicPartition partition, Path path) throws IOException {
-        ArchiveOpening.requireRestored(fileSystem, path);
+
         metadata.layout().requireNoSwap(path);
         final ClosedLog log = ClosedLog.in(metadata, partition);
         log.removeStaleFiles(OnCorruption.FAIL, new Findings());

@@ -73,6 +73,11 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
                 checkSealed(entry, "archive checkpoint", "the next open rewrites it, and needs the archive for that");
             case POSITIONS, LOG_POSITIONS -> checkSealed(entry, "positions file", "restore it, or salvage the log");
             case MERGE -> checkSealed(entry, "merge marker", Finding.FETCH);
+            case RESTORING ->
+                report(
+                        entry,
+                        "the restore or backup that writes this log has not finished",
+                        "run 'tidemark remote restore' again, or 'tidemark log backup'");
             case FAILED ->
                 report(
                         entry,
