@@ -434,7 +434,8 @@ public final class ControllerCore {
         }
         TopicState topic = topics.find(id.topicId());
         TopicConfig config = topic == null ? TopicConfig.DEFAULT : topic.config();
-        boolean mayLose = config.isUncleanElectionAllowed();
+        // A repair that lacks replicas may also lack the change that turned the setting off.
+        boolean mayLose = config.isUncleanElectionAllowed() && !known.repair().isHeld();
         LogComparison logs = new LogComparison(known, brokers, wait.ends());
         Optional<PartitionState> byMajority = config.recoversWithMajority() ? logs.byMajority() : Optional.empty();
         wait.hasMajority(byMajority.isPresent());
@@ -453,8 +454,8 @@ public final class ControllerCore {
         String finding = "";
         if (wait.isReplied() || wait.isExpired()) {
             TopicState stored = Objects.requireNonNullElse(topics.find(inEffect.name()), inEffect);
-            String reason = new OfflineReason(state, inEffect.config(), brokers, wait.ends()).text();
-            finding = reason.equals(OfflineReason.of(state, stored.config(), brokers)) ? "" : reason;
+            String reason = new OfflineReason(state, inEffect.config(), brokers, wait.ends()).text(stored.name());
+            finding = reason.equals(OfflineReason.of(stored.name(), state, stored.config(), brokers)) ? "" : reason;
         }
         if (wait.replaceFinding(finding)) {
             out.publishOfflineReason(id, finding);

@@ -48,18 +48,20 @@ public final class OfflineReason {
      * Returns the reason that follows from the metadata alone, which assumes that the running replicas have sound and
      * equal logs. Empty if the partition has a leader or an electable replica.
      */
-    public static String of(PartitionState state, TopicConfig config, Map<Integer, BrokerRegistration> brokers) {
+    public static String of(String topic, PartitionState state, TopicConfig config, Map<Integer, BrokerRegistration> brokers) {
         if (!LeaderSelector.needsUncleanElection(state, brokers)) {
             return "";
         }
         Map<Replica, LogEnd> ends = new HashMap<>();
         LeaderSelector.running(state, brokers).forEach(replica -> ends.put(replica, ASSUMED));
-        return new OfflineReason(state, config, brokers, ends).text();
+        return new OfflineReason(state, config, brokers, ends).text(topic);
     }
 
-    String text() {
+    String text(String topic) {
         if (state.repair().isHeld()) {
-            return state.repair().reason() + (state.repair().isSplit() ? "" : advice("start any stopped broker"));
+            String election = ", or accept a possible loss with `tidemark topic elect-unclean " + topic + " --accept-loss`";
+            String advice = "; start any stopped broker" + (hasUsableLog() ? election : "");
+            return state.repair().reason() + (state.repair().isSplit() ? "" : advice);
         }
         if (LeaderSelector.electMember(state, brokers) != null) {
             return waitingFor(LeaderSelector.awaited(state, brokers))
@@ -162,8 +164,12 @@ public final class OfflineReason {
         });
     }
 
+    private boolean hasUsableLog() {
+        return running.values().stream().anyMatch(replica -> !LogEnd.CORRUPT.equals(ends.get(replica)));
+    }
+
     private String advice(String remedy) {
-        if (running.values().stream().allMatch(replica -> LogEnd.CORRUPT.equals(ends.get(replica)))) {
+        if (!hasUsableLog()) {
             return "; " + remedy;
         }
         return "; " + remedy

@@ -12,14 +12,17 @@ import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
+import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
+import io.tidemark.partition.RepairOutcome;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
@@ -86,6 +89,21 @@ class UncleanElectionTest {
         }
         assertTrue(out.writes.isEmpty());
         assertEquals(ALONE, core.partition(P0).orElseThrow().state());
+    }
+
+    @Test
+    void shouldLeaveAHeldPartitionToTheOperatorBecauseItsSettingsMayBeOutdated() {
+        List<Replica> marked = List.of(new Replica(1, Replica.LOST), new Replica(2, Replica.LOST));
+        PartitionState held = new PartitionState(List.of(1, 2), List.of(), List.of(), Replica.NONE, 5, 5, marked, List.of(), 1,
+            Durability.REPLICATED, 6, List.of(), RecordLoss.NONE, Replica.NONE, AcceptedRecords.NONE,
+            new RepairOutcome(-1, "held", false, List.of(), Optional.empty()));
+        start(RATHER, held, broker(2, 20, 20));
+
+        core.tick(60 * SECOND_NS);
+
+        assertTrue(out.writes.isEmpty());
+        String reason = OfflineReason.of("t", held, RATHER.config(), brokers(broker(2, 20, 20)));
+        assertTrue(reason.endsWith("`tidemark topic elect-unclean t --accept-loss`"), reason);
     }
 
     // The member comes back during the wait: it leads, and nothing is lost. The next time the whole wait counts again.
