@@ -11,7 +11,9 @@ package io.tidemark.broker;
  * present: it receives only the difference between what it has seen and the current state and leaderships.
  *
  * <p>Events are asynchronous, so another broker may already lead a partition whose loss has not been reported yet. Use
- * {@link PartitionLeadership#leaderEpoch} to fence work that must be exclusive.
+ * {@link PartitionLeadership#leaderEpoch} to fence work that must be exclusive. A lost leadership never returns with
+ * the same epoch, so a broker whose listener implements a leadership method needs elections after a coordination
+ * outage. Other brokers keep their epochs.
  */
 public interface BrokerListener {
     /**

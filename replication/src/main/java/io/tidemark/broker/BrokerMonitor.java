@@ -40,6 +40,9 @@ final class BrokerMonitor implements ConductorObserver {
     /** The state to report after startup, until the broker fails or closes. */
     private BrokerState registration = new BrokerState(Status.FENCED, "not registered yet", Optional.empty());
 
+    /** Stays set, because the work that a listener has started can outlive it. */
+    private volatile boolean reportsLeaderships;
+
     private long incarnation = -1;
     private boolean isStopping;
     private long failures;
@@ -64,6 +67,9 @@ final class BrokerMonitor implements ConductorObserver {
 
     synchronized void addListener(BrokerListener listener) {
         Objects.requireNonNull(listener, "listener");
+        if (overrides(listener, "onLeadershipGained") || overrides(listener, "onLeadershipLost")) {
+            reportsLeaderships = true;
+        }
         if (listeners.stream().noneMatch(each -> each.serves(listener))) {
             String name = BrokerAgents.threadName(config, "listener-" + listenersAdded++);
             ListenerThread added = new ListenerThread(name, listener, this::catchUp);
@@ -73,6 +79,20 @@ final class BrokerMonitor implements ConductorObserver {
                 listeners.add(added);
             }
         }
+    }
+
+    private static boolean overrides(BrokerListener listener, String method) {
+        try {
+            return listener.getClass().getMethod(method, PartitionLeadership.class).getDeclaringClass() != BrokerListener.class;
+        } catch (NoSuchMethodException | LinkageError unknown) {
+            // The class was obfuscated, or another of its methods needs a missing library.
+            return true;
+        }
+    }
+
+    @Override
+    public boolean reportsLeaderships() {
+        return reportsLeaderships;
     }
 
     synchronized void removeListener(BrokerListener listener) {

@@ -28,6 +28,11 @@ public interface ConductorObserver {
      */
     void waiting(String reason);
 
+    /** Returns whether the host is told when leaderships end. Their epochs must then end too, to fence their work. */
+    default boolean reportsLeaderships() {
+        return false;
+    }
+
     /** Returns the reason that the host sees while the broker is fenced. */
     default Optional<String> fenceReason() {
         return Optional.empty();

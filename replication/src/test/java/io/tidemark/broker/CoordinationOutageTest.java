@@ -19,6 +19,7 @@ import io.tidemark.log.TopicPartition;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -201,6 +202,20 @@ final class CoordinationOutageTest {
                 "the leadership",
                 () -> cluster.broker(1).leaderships().stream()
                         .anyMatch(led -> led.topic().equals("t")));
+    }
+
+    @Test
+    void shouldEndTheEpochOfALeadershipThatAListenerHasLost() {
+        client.admin().createTopic(NewTopic.builder("own").assignment(List.of(List.of(1))).build());
+        cluster.awaitSettled("own");
+        RecordingListener listener = new RecordingListener();
+        cluster.broker(1).addListener(listener);
+        beginOutage();
+
+        cluster.running().forEach(broker -> cluster.store().faults().heal(cluster.clientOf(broker.brokerId())));
+
+        Cluster.await("the second gain", () -> listener.events.stream().filter(event -> event.startsWith("+own")).count() > 1);
+        assertEquals(1, Collections.frequency(listener.events, "+own-0@0"), listener.events::toString);
     }
 
     /** A store that restarts gives every session a new timeout. */
