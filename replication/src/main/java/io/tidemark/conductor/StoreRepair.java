@@ -246,7 +246,7 @@ final class StoreRepair {
             return RepairSteps.begin(
                             store,
                             id,
-                            StoreMarker.ofRepair(clusterId, context.random().nextLong()))
+                            StoreMarker.ofRepair(clusterId, context.random().nextLong()), Set.of())
                     .thenRun(this::fenced);
         }
 

@@ -32,6 +32,9 @@ public final class MetadataKeys {
     /** Since the last repair: the parts of the inventories. */
     public static final Key INVENTORIES = Key.of("/brokers/inventories");
 
+    /** Has the id of each topic that the running repair must give up, by an operator's decision. */
+    public static final Key GIVEN_UP = Key.of("/brokers/given_up");
+
     public static final Key TOPICS = Key.of("/brokers/topics");
     /** Directory of tombstones, by topic id. */
     public static final Key TOMBSTONES = Key.of("/brokers/tombstones");

@@ -73,7 +73,7 @@ public final class MetadataRebuild {
 
     /**
      * Prepares the decision of a repair that running brokers, or some of their partitions, wait for. It changes no
-     * partition that has resumed.
+     * partition that has resumed, unless {@link #withDeletedTopics} makes the brokers repair the metadata again.
      *
      * @return a rebuild that accepts no data loss
      */
@@ -103,7 +103,7 @@ public final class MetadataRebuild {
         StoreMarker marker =
                 StoreMarker.ofRepair(SnapshotValidator.checkClusterId(clusterId), new SecureRandom().nextLong());
         if (!options.dryRun()) {
-            store.await(requests -> RepairSteps.begin(requests, found.find(MetadataKeys.CLUSTER_ID), marker));
+            store.await(requests -> RepairSteps.begin(requests, found.find(MetadataKeys.CLUSTER_ID), marker, Set.of()));
         }
     }
 

@@ -156,7 +156,7 @@ public final class Store {
         });
     }
 
-    CompletableFuture<?> pause(long millis) {
+    public CompletableFuture<?> pause(long millis) {
         return call(timer.after(millis));
     }
 

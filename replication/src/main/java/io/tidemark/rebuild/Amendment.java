@@ -47,6 +47,7 @@ final class Amendment {
     private final List<String> warnings = new ArrayList<>();
     private final List<String> risks = new ArrayList<>();
     private final Set<Integer> missing = new TreeSet<>();
+    private final Set<UUID> givenUp = new TreeSet<>();
 
     Amendment(
             List<Inventory> inventories,
@@ -63,16 +64,26 @@ final class Amendment {
         this.returning = returning;
     }
 
-    Plan plan(long nowMs) {
-        for (TopicSurvey survey : TopicSurvey.all(inventories, current).values()) {
+    /** A topic to give up adds only a risk, because it takes another round to remove it. */
+    Plan plan(Set<UUID> deletedTopics, long nowMs) {
+        Map<UUID, TopicSurvey> surveys = TopicSurvey.all(inventories, current);
+        for (UUID id : deletedTopics) {
+            if (!surveys.containsKey(id) && !stored.containsKey(MetadataKeys.tombstone(id))) {
+                throw RebuildPlanner.unknownTopic(id);
+            }
+        }
+        for (TopicSurvey survey : surveys.values()) {
             TopicState topic = current.topics().get(survey.id());
-            if (topic != null) {
+            if (topic != null && deletedTopics.contains(survey.id())) {
+                givenUp.add(survey.id());
+                risks.add(RebuildPlanner.GIVEN_UP + survey);
+            } else if (topic != null) {
                 amend(survey, topic);
             } else if (survey.brokers().contains(returning) && !current.isDeleted(survey.name(), survey.id())) {
                 adopt(survey, nowMs);
             }
         }
-        if (returning == OPERATOR && partitions.isEmpty()) {
+        if (returning == OPERATOR && partitions.isEmpty() && givenUp.isEmpty()) {
             warnings.add("no partition waits for a decision, so nothing is changed");
         }
         return new Plan(
@@ -83,6 +94,11 @@ final class Amendment {
                 List.of(),
                 partitions.isEmpty() ? missing : Set.of(),
                 Plan.Wait.NONE);
+    }
+
+    /** Returns the topics that are declared as deleted, and that the store still has. */
+    Set<UUID> givenUp() {
+        return givenUp;
     }
 
     /** Returns the logs that each broker must quarantine under the plan. */

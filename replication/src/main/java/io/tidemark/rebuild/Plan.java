@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The result of the {@link RebuildPlanner} or of an {@link Amendment}.
@@ -32,6 +33,16 @@ public record Plan(
         BRIEFLY,
         /** Until further brokers report, or an operator decides. */
         INDEFINITELY
+    }
+
+    Plan withMissing(Set<Integer> brokers) {
+        return new Plan(values, partitions, warnings, risks, conflicts, brokers, awaits);
+    }
+
+    /** Returns what to report if this plan was approved, and the other was written after another round. */
+    Plan followedBy(Plan last) {
+        List<String> all = Stream.concat(risks.stream(), last.risks.stream()).distinct().toList();
+        return last.partitions.isEmpty() ? this : new Plan(last.values, last.partitions, last.warnings, all, conflicts, missing, awaits);
     }
 
     /** Returns the flags with which the command gives up these brokers and accepts all risks. */

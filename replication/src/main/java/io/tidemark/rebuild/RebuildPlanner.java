@@ -32,6 +32,8 @@ public final class RebuildPlanner {
     /** Added to epochs and revisions, because those in which nothing was written leave no trace on disk. */
     static final int EPOCH_MARGIN = StoreRollback.REBUILD_EPOCH_MARGIN;
 
+    static final String GIVEN_UP = "brokers will quarantine the logs of a topic declared as deleted: ";
+
     private static final long PRODUCER_ID_MARGIN = 1L << 32;
 
     private final List<Inventory> inventories;
@@ -67,7 +69,9 @@ public final class RebuildPlanner {
             long nowMs) {
         StaleMetadata stale = new StaleMetadata(stored);
         remembered.forEach(stale::remember);
-        return new RebuildPlanner(inventories, stale, Set.of(), true).plan(Set.of(), Set.of(), nowMs);
+        Set<UUID> givenUp = new TreeSet<>(stale.topics().keySet());
+        givenUp.removeIf(id -> !stored.containsKey(MetadataKeys.GIVEN_UP.child(id.toString())));
+        return new RebuildPlanner(inventories, stale, Set.of(), true).plan(Set.of(), givenUp, nowMs);
     }
 
     /** Plans with an operator's decisions, and resumes every partition. */
@@ -192,14 +196,17 @@ public final class RebuildPlanner {
     private void declareDeleted(UUID id, @Nullable TopicSurvey topic, long nowMs) {
         if (topic != null && brokers.areRunning()) {
             topic.forEachLog((broker, log) -> quarantine(broker, log.id()));
-            risks.add("brokers will quarantine the logs of a topic declared as deleted: " + topic);
+            risks.add(GIVEN_UP + topic);
         } else if (topic != null) {
             addTombstone(topic, nowMs);
             risks.add("brokers will delete the logs of a topic declared as deleted: " + topic);
         } else if (!values.containsKey(MetadataKeys.tombstone(id))) {
-            throw new MoveFailure(
-                    "no data directory has the topic declared as deleted: topicId=" + id + "; check the id");
+            throw unknownTopic(id);
         }
+    }
+
+    static MoveFailure unknownTopic(UUID id) {
+        return new MoveFailure("no data directory has the topic declared as deleted: topicId=" + id + "; check the id");
     }
 
     /** Returns the topics that still exist, one for each name. */

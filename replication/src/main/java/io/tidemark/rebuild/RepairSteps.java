@@ -46,6 +46,8 @@ import java.util.stream.Stream;
  */
 public record RepairSteps(Store store, Entry marker) {
     private static final int PART_BYTES = 128 * 1024;
+    private static final int POLL_MS = 200;
+    private static final int POLLS_MAX = 150;
 
     /** Yields the current round, or the steps of an amendment if the store is open and has been repaired. */
     public static CompletableFuture<Optional<RepairSteps>> current(Store store) {
@@ -64,13 +66,17 @@ public record RepairSteps(Store store, Entry marker) {
      * brokers without evidence of their own find the marker.
      *
      * @param found the cluster id as the caller has read it
+     * @param givenUp the topics to remove. They are stored with the fence, so that no later repair can find them
      */
-    public static CompletableFuture<?> begin(Store store, Optional<Entry> found, StoreMarker next) {
+    public static CompletableFuture<?> begin(Store store, Optional<Entry> found, StoreMarker next, Set<UUID> givenUp) {
         StoreContents id = StoreContents.empty(store.name()).with(CLUSTER_ID, found);
         return store.get(CONTROLLER_EPOCH)
                 .thenApply(epoch -> id.with(CONTROLLER_EPOCH, epoch))
-                .thenCompose(read -> store.commit(
-                        StoreFence.mark(read, read, next, CLUSTER_ID).build()))
+                .thenCompose(read -> {
+                    Txn.Builder fence = StoreFence.mark(read, read, next, CLUSTER_ID);
+                    givenUp.forEach(topic -> fence.create(MetadataKeys.GIVEN_UP.child(topic.toString()), new byte[0]));
+                    return store.commit(fence.build());
+                })
                 .thenCompose(fenced -> store.list(MetadataKeys.BROKER_IDS)
                         .thenCombine(
                                 store.get(MetadataKeys.CONTROLLER),
@@ -151,22 +157,55 @@ public record RepairSteps(Store store, Entry marker) {
                 Plan plan = RebuildPlanner.plan(inventories(found), found.values(), lostBrokers, deletedTopics, nowMs);
                 return isApproved.test(plan) ? commit(plan, progress).thenApply(done -> plan) : completedFuture(plan);
             }
-            if (!deletedTopics.stream()
-                    .allMatch(id -> found.find(MetadataKeys.tombstone(id)).isPresent())) {
-                throw new MoveFailure("the brokers are serving again, so nothing was changed: deletedTopics="
-                        + deletedTopics + "; use 'tidemark topic delete' instead of --deleted-topic");
-            }
             Amendment amendment = amendment(found, Amendment.OPERATOR, lostBrokers);
-            Plan plan = amendment.plan(nowMs);
-            return isApproved.test(plan) ? amend(found, plan, amendment.diverged()) : completedFuture(plan);
+            Plan plan = amendment.plan(deletedTopics, nowMs);
+            Set<UUID> givenUp = amendment.givenUp();
+            if (givenUp.isEmpty()) {
+                return isApproved.test(plan) ? amend(found, plan, amendment.diverged()) : completedFuture(plan);
+            }
+            // Another round could hold the partitions of any broker that is down.
+            Set<Integer> down = new StaleMetadata(found.values()).replicas();
+            down.removeIf(id -> lostBrokers.contains(id) || found.find(MetadataKeys.brokerId(id)).isPresent());
+            if (!isApproved.test(plan.withMissing(down))) {
+                return completedFuture(plan);
+            }
+            progress.accept("the brokers pause for another repair, to give up topicIds=" + givenUp);
+            return giveUp(givenUp, nowMs)
+                    .thenCompose(next -> next.decide(lostBrokers, next.isFenced() ? givenUp : Set.of(), nowMs, isApproved, progress))
+                    .thenApply(plan::followedBy);
         });
+    }
+
+    /**
+     * Removes topics in another round, because their deletion would destroy the logs. Yields the steps of the open
+     * store, or those of the round if the brokers do not end it.
+     */
+    private CompletableFuture<RepairSteps> giveUp(Set<UUID> topics, long nowMs) {
+        return begin(store, Optional.of(marker), StoreMarker.ofRepair(clusterId(), nowMs), topics)
+                .thenCompose(begun -> awaitOpen(POLLS_MAX))
+                .thenCompose(ended -> store.readAll())
+                .thenApply(found -> {
+                    RepairSteps next = new RepairSteps(store, found.find(CLUSTER_ID).orElse(marker));
+                    Set<UUID> existing = new StaleMetadata(found.values()).topics().keySet();
+                    if (!next.isFenced() && topics.stream().anyMatch(existing::contains)) {
+                        throw new MoveFailure("the repair has kept a topic: topicIds=" + topics
+                                + "; upgrade any broker of 0.6, and run the command again");
+                    }
+                    return next;
+                });
+    }
+
+    private CompletableFuture<Boolean> awaitOpen(int polls) {
+        return store.pause(POLL_MS)
+                .thenCompose(paused -> store.get(CLUSTER_ID))
+                .thenCompose(id -> polls > 0 && StoreMarker.of(id).isPresent() ? awaitOpen(polls - 1) : completedFuture(true));
     }
 
     /** Applies the published inventory of a late broker, and then lets that broker register. */
     public CompletableFuture<Plan> admit(int broker, long nowMs) {
         return store.readAll().thenCompose(found -> {
             Amendment amendment = amendment(found, broker, Set.of());
-            Plan plan = amendment.plan(nowMs);
+            Plan plan = amendment.plan(Set.of(), nowMs);
             Set<String> own = Objects.requireNonNullElse(amendment.diverged().remove(broker), Set.of());
             Txn.Builder last = quarantine(found, broker, amendment.incarnation(), own);
             found.find(MetadataKeys.brokerCheckpoint(broker))

@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The decoded content of the store that is being rebuilt. It may be empty, out of date or partly unreadable. */
 final class StaleMetadata {
@@ -75,6 +76,11 @@ final class StaleMetadata {
     /** Returns the brokers that have missed the last rebuild, and have not returned. */
     Set<Integer> absent() {
         return absent;
+    }
+
+    /** Returns the brokers to which a partition is assigned, as a new set. */
+    Set<Integer> replicas() {
+        return states.values().stream().flatMap(state -> Stream.concat(state.assignment().stream(), state.adding().stream())).collect(Collectors.toCollection(TreeSet::new));
     }
 
     Map<UUID, TopicState> topics() {

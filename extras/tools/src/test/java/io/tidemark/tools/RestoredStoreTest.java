@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -188,6 +189,43 @@ class RestoredStoreTest {
 
         assertEquals(registration, first.state().reason());
         assertEquals(List.of("before", "after"), read(first, 2));
+    }
+
+    @Test
+    void shouldGiveUpATopicButKeepItsLogsWhileTheBrokersServe() throws IOException {
+        serve("etcd");
+        Broker broker = start(1);
+        createTopic(broker, "t", 1);
+        createTopic(broker, "kept", 1);
+        assertEquals(0, send(broker, "old"));
+        var admin = broker.client().admin();
+        String giveUp = "--deleted-topic=" + admin.describeTopic("t").topicId();
+        String registration = broker.state().reason();
+        rebuild(0, "--cluster-id=" + admin.describeCluster().clusterId());
+        Machine.await("the fence", WAIT, () -> !broker.state().reason().equals(registration), () -> registration);
+        awaitRunning(broker);
+        rebuild(1, giveUp);
+        rebuild(1, "--accept-data-loss --deleted-topic=" + new UUID(7, 7));
+        rebuild(0, giveUp + " --accept-data-loss --dry-run");
+        assertEquals(1, send(broker, "old"));
+
+        rebuild(0, giveUp + " --accept-data-loss");
+
+        awaitRunning(broker);
+        assertEquals(List.of("kept"), admin.listTopics());
+        createTopic(broker, "t", 1);
+        rebuild(0, giveUp + " --accept-data-loss");
+        assertEquals(0, send(broker, "new"));
+        broker.close();
+        try (var strays = Files.newDirectoryStream(root.resolve("b1"), "t-0.*-stray")) {
+            CommandRun dump = CommandRun.of("log", "dump", "--records", strays.iterator().next().toString());
+            assertTrue(dump.out().contains("old"), dump.describe());
+        }
+    }
+
+    private void rebuild(int exitCode, String flags) {
+        CommandRun run = CommandRun.of(("metadata rebuild --live --to " + uri + " " + flags).split(" ", -1));
+        assertEquals(exitCode, run.exitCode(), run.describe());
     }
 
     /** Leaves the backup so far behind that the restored server does not catch up with what the broker has seen. */

@@ -131,7 +131,7 @@ final class RestoreFaults implements FaultFamily {
     static void begin(SimCluster cluster) {
         command(cluster, store -> {
             Optional<Entry> id = store.get(Key.of(SimStore.CLUSTER_ID)).join();
-            RepairSteps.begin(store, id, StoreMarker.ofRepair(id.orElseThrow().valueText(), 0))
+            RepairSteps.begin(store, id, StoreMarker.ofRepair(id.orElseThrow().valueText(), 0), Set.of())
                     .join();
         });
     }
