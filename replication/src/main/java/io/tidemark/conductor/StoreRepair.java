@@ -71,6 +71,7 @@ final class StoreRepair {
     void begin(String clusterId, Optional<String> evidence) {
         if (run == null) {
             roles.suspend();
+            state.view().repairing(true);
             run = new Run(clusterId, evidence);
             report(evidence.orElse(StoreRollback.message("another broker has found that"))
                     + "; the brokers are repairing the metadata");
@@ -259,6 +260,7 @@ final class StoreRepair {
 
         private CompletableFuture<?> end() {
             run = null;
+            state.view().repairing(false);
             report("the broker is registering again; if that takes long, check its disk space and its log");
             logged = reason;
             LOG.info("Broker {} registers again, because its coordination store is no longer being repaired", brokerId);

@@ -17,26 +17,53 @@ import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.partition.RecordLoss;
 import io.tidemark.partition.Replica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 class ClusterChangeLoggerTest {
+    private final Logger logger = (Logger) LoggerFactory.getLogger(ConductorAgent.class);
+    private final Level previous = logger.getLevel();
+    private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
+
+    @BeforeEach
+    void listen() {
+        logged.start();
+        logger.addAppender(logged);
+        logger.setLevel(Level.WARN);
+    }
+
+    @AfterEach
+    void stopListening() {
+        logger.detachAppender(logged);
+        logger.setLevel(previous);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-1, Unclean leader election", "5, Declared loss"})
+    void shouldBlameAnElectionOnlyForItsOwnLoss(long from, String event) {
+        try (VirtualCluster cluster = new VirtualCluster()) {
+            var before = Records.store(cluster, Records.state(new Replica(1, 7)));
+            var after = before.with(before.state().withLoss(new RecordLoss(99, from)), before.expected());
+
+            new ClusterChangeLogger(1, new ClusterView(), new PartitionLogBatcher((level, line) -> {}), () -> false).stateChanged(before, after);
+
+            assertEquals(1, logged.list.stream().filter(line -> line.getFormattedMessage().startsWith(event)).count());
+        }
+    }
+
     // The watch lags, so the view shows broker 2 as running in every case.
     @ParameterizedTest
     @CsvSource({"running, 1", "leaving, 0", "deregistered, 0"})
     void shouldReportACrashOnlyIfTheStoreShowsNoShutdown(String stored, int warnings) {
-        Logger logger = (Logger) LoggerFactory.getLogger(ConductorAgent.class);
-        Level previous = logger.getLevel();
-        ListAppender<ILoggingEvent> lines = new ListAppender<>();
-        lines.start();
-        logger.addAppender(lines);
-        logger.setLevel(Level.WARN);
         try (VirtualCluster cluster = new VirtualCluster()) {
             KnownBroker broker = Records.register(cluster, Records.broker(2, 7));
             ClusterView view = new ClusterView();
@@ -58,12 +85,9 @@ class ClusterChangeLoggerTest {
 
             assertEquals(
                     warnings,
-                    lines.list.stream()
+                    logged.list.stream()
                             .filter(line -> line.getFormattedMessage().contains("Broker 2 is down or fenced"))
                             .count());
-        } finally {
-            logger.detachAppender(lines);
-            logger.setLevel(previous);
         }
     }
 

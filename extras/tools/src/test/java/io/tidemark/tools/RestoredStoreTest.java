@@ -223,6 +223,22 @@ class RestoredStoreTest {
         }
     }
 
+    @Test
+    void shouldTellClientsOfARepairInsteadOfAskingForBrokersThatRun() {
+        serve("etcd");
+        Broker first = start(1);
+        try (Broker second = start(2)) {
+            createTopic(first, "t", 1, 2);
+            assertEquals(0, send(second, "before"));
+        }
+        var admin = first.client().admin();
+
+        rebuild(0, "--cluster-id=" + admin.describeCluster().clusterId());
+
+        Supplier<String> reason = () -> admin.describeTopic("t").partitions().get(0).offlineReason();
+        Machine.await("the reason", WAIT, () -> reason.get().contains("are repairing the metadata"), reason);
+    }
+
     private void rebuild(int exitCode, String flags) {
         CommandRun run = CommandRun.of(("metadata rebuild --live --to " + uri + " " + flags).split(" ", -1));
         assertEquals(exitCode, run.exitCode(), run.describe());

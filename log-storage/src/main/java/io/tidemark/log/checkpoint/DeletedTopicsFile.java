@@ -1,6 +1,7 @@
 package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,10 +15,15 @@ public final class DeletedTopicsFile {
 
     /** A missing or corrupt file has no ids. */
     public static List<UUID> read(FileSystem fileSystem, Path dataDirectory) throws IOException {
-        final String text = SmallFile.readSealed(fileSystem, LogFile.DELETED_TOPICS.in(dataDirectory));
-        return text == null
-                ? List.of()
-                : text.lines().skip(1).map(UUID::fromString).toList();
+        final Path file = LogFile.DELETED_TOPICS.in(dataDirectory);
+        final String sealed = SmallFile.read(fileSystem, file);
+        final String text = sealed == null ? "" : SmallFile.unsealed(sealed, file.toString());
+        if (text == null) {
+            Warnings.ofStore("The list of deleted topics is corrupt and is ignored, so a restore of the metadata can"
+                    + " bring them back: file=" + file + "; check the disk, and delete the file");
+            return List.of();
+        }
+        return text.lines().skip(1).map(UUID::fromString).toList();
     }
 
     /** Replaces the file atomically and durably. */

@@ -214,6 +214,11 @@ public final class ClusterView {
         isDirty |= states.containsKey(id) && offline.finding(id, reason);
     }
 
+    /** Records whether this broker takes part in a repair of the metadata. */
+    public void repairing(boolean isRepairing) {
+        isDirty |= offline.repairing(isRepairing);
+    }
+
     String finding(PartitionId id) {
         return offline.finding(id);
     }

@@ -16,9 +16,19 @@ import java.util.Set;
  * controller has found another in the replicas' logs. Owned by the conductor.
  */
 final class OfflineReasons {
+    /** A repair ends all registrations, so they do not show which brokers run. */
+    private static final String REPAIR = "the brokers are repairing the metadata; 'tidemark cluster describe' says what they wait for";
+
     private final Map<PartitionId, String> findings = new HashMap<>();
     private Map<PartitionId, String> reasons = Map.of();
     private Map<Integer, BrokerRegistration> brokers = Map.of();
+    private boolean isRepairing;
+
+    /** Returns whether a reason may have changed. */
+    boolean repairing(boolean value) {
+        isRepairing = value;
+        return !reasons.isEmpty();
+    }
 
     String finding(PartitionId id) {
         return findings.getOrDefault(id, "");
@@ -51,6 +61,8 @@ final class OfflineReasons {
                     : OfflineReason.of(topic.name(), partition.state(), topic.config(), registered);
             if (derived.isEmpty()) {
                 findings.remove(id);
+            } else if (isRepairing) {
+                next.put(id, REPAIR);
             } else {
                 next.put(id, shared.computeIfAbsent(findings.getOrDefault(id, derived), text -> text));
             }

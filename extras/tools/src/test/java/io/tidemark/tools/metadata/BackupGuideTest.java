@@ -117,7 +117,9 @@ class BackupGuideTest {
                         ",",
                         "{\"format\":\"tidemark-metadata\",\"version\":1,\"clusterId\":\"c\",\"entries\":{",
                         "}}"));
-        assertSucceeds(CommandRun.withInput(json, "metadata", "import", "--to", servers.zk("/a"), "--file", "-"));
+        CommandRun imported = CommandRun.withInput(json, "metadata", "import", "--to", servers.zk("/a"), "--file", "-");
+        assertSucceeds(imported);
+        assertTrue(imported.out().contains("; start all brokers"), imported.describe());
         interruptAndResume(servers.zk("/a"), servers.etcd("/b"));
         interruptAndResume(servers.etcd("/b"), servers.zk("/c"));
         assertEquals(
