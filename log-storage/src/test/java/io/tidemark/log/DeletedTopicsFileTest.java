@@ -16,7 +16,8 @@ final class DeletedTopicsFileTest {
         final Path file = directory.resolve("tidemark.deleted-topics");
         final List<UUID> ids = List.of(new UUID(1, 2));
         try (Warnings warnings = new Warnings();
-                LogStore store = LogStore.open(directory, LogStoreConfig.builder().build())) {
+                LogStore store =
+                        LogStore.open(directory, LogStoreConfig.builder().build())) {
             assertEquals(List.of(), store.life().deletedTopics());
             store.life().recordDeletedTopics(ids);
             assertEquals(ids, store.life().deletedTopics());

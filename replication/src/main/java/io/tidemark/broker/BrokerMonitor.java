@@ -83,7 +83,10 @@ final class BrokerMonitor implements ConductorObserver {
 
     private static boolean overrides(BrokerListener listener, String method) {
         try {
-            return listener.getClass().getMethod(method, PartitionLeadership.class).getDeclaringClass() != BrokerListener.class;
+            return listener.getClass()
+                            .getMethod(method, PartitionLeadership.class)
+                            .getDeclaringClass()
+                    != BrokerListener.class;
         } catch (NoSuchMethodException | LinkageError unknown) {
             // The class was obfuscated, or another of its methods needs a missing library.
             return true;

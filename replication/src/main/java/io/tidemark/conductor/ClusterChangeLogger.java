@@ -114,7 +114,8 @@ final class ClusterChangeLogger {
         PartitionState before = previous.state();
         if (!before.loss().equals(after.loss())) {
             // Only an election declares a loss first, and its offset later.
-            boolean isElection = after.loss().fromOffset() < 0 || before.loss().leaderEpoch() == after.loss().leaderEpoch();
+            boolean isElection = after.loss().fromOffset() < 0
+                    || before.loss().leaderEpoch() == after.loss().leaderEpoch();
             LOG.warn(
                     "{}: broker {} leads {} and committed records may be lost; leaderEpoch={}, lostFrom={}",
                     isElection ? "Unclean leader election" : "Declared loss",

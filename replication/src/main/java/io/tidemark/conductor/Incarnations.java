@@ -90,7 +90,9 @@ record Incarnations(
     /** A live move would take the resumed registration for one whose lease depends on the target too (R21). */
     @Override
     public boolean mayResume() {
-        return state.lease().isLapsed() && !state.context().stores().isJoined() && !state.context().observer().reportsLeaderships();
+        boolean mustEnd = state.context().stores().isJoined()
+                || state.context().observer().reportsLeaderships();
+        return state.lease().isLapsed() && !mustEnd;
     }
 
     @Override

@@ -247,7 +247,8 @@ final class StoreRepair {
             return RepairSteps.begin(
                             store,
                             id,
-                            StoreMarker.ofRepair(clusterId, context.random().nextLong()), Set.of())
+                            StoreMarker.ofRepair(clusterId, context.random().nextLong()),
+                            Set.of())
                     .thenRun(this::fenced);
         }
 

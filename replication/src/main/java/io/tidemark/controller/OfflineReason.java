@@ -48,7 +48,8 @@ public final class OfflineReason {
      * Returns the reason that follows from the metadata alone, which assumes that the running replicas have sound and
      * equal logs. Empty if the partition has a leader or an electable replica.
      */
-    public static String of(String topic, PartitionState state, TopicConfig config, Map<Integer, BrokerRegistration> brokers) {
+    public static String of(
+            String topic, PartitionState state, TopicConfig config, Map<Integer, BrokerRegistration> brokers) {
         if (!LeaderSelector.needsUncleanElection(state, brokers)) {
             return "";
         }
@@ -59,7 +60,8 @@ public final class OfflineReason {
 
     String text(String topic) {
         if (state.repair().isHeld()) {
-            String election = ", or accept a possible loss with `tidemark topic elect-unclean " + topic + " --accept-loss`";
+            String election =
+                    ", or accept a possible loss with `tidemark topic elect-unclean " + topic + " --accept-loss`";
             String advice = "; start any stopped broker" + (hasUsableLog() ? election : "");
             return state.repair().reason() + (state.repair().isSplit() ? "" : advice);
         }

@@ -41,8 +41,11 @@ public record Plan(
 
     /** Returns what to report if this plan was approved, and the other was written after another round. */
     Plan followedBy(Plan last) {
-        List<String> all = Stream.concat(risks.stream(), last.risks.stream()).distinct().toList();
-        return last.partitions.isEmpty() ? this : new Plan(last.values, last.partitions, last.warnings, all, conflicts, missing, awaits);
+        List<String> all =
+                Stream.concat(risks.stream(), last.risks.stream()).distinct().toList();
+        return last.partitions.isEmpty()
+                ? this
+                : new Plan(last.values, last.partitions, last.warnings, all, conflicts, missing, awaits);
     }
 
     /** Returns the flags with which the command gives up these brokers and accepts all risks. */

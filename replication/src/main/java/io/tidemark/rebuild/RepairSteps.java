@@ -165,13 +165,15 @@ public record RepairSteps(Store store, Entry marker) {
             }
             // Another round could hold the partitions of any broker that is down.
             Set<Integer> down = new StaleMetadata(found.values()).replicas();
-            down.removeIf(id -> lostBrokers.contains(id) || found.find(MetadataKeys.brokerId(id)).isPresent());
+            down.removeIf(id -> lostBrokers.contains(id)
+                    || found.find(MetadataKeys.brokerId(id)).isPresent());
             if (!isApproved.test(plan.withMissing(down))) {
                 return completedFuture(plan);
             }
             progress.accept("the brokers pause for another repair, to give up topicIds=" + givenUp);
             return giveUp(givenUp, nowMs)
-                    .thenCompose(next -> next.decide(lostBrokers, next.isFenced() ? givenUp : Set.of(), nowMs, isApproved, progress))
+                    .thenCompose(next ->
+                            next.decide(lostBrokers, next.isFenced() ? givenUp : Set.of(), nowMs, isApproved, progress))
                     .thenApply(plan::followedBy);
         });
     }
@@ -185,8 +187,10 @@ public record RepairSteps(Store store, Entry marker) {
                 .thenCompose(begun -> awaitOpen(POLLS_MAX))
                 .thenCompose(ended -> store.readAll())
                 .thenApply(found -> {
-                    RepairSteps next = new RepairSteps(store, found.find(CLUSTER_ID).orElse(marker));
-                    Set<UUID> existing = new StaleMetadata(found.values()).topics().keySet();
+                    RepairSteps next =
+                            new RepairSteps(store, found.find(CLUSTER_ID).orElse(marker));
+                    Set<UUID> existing =
+                            new StaleMetadata(found.values()).topics().keySet();
                     if (!next.isFenced() && topics.stream().anyMatch(existing::contains)) {
                         throw new MoveFailure("the repair has kept a topic: topicIds=" + topics
                                 + "; upgrade any broker of 0.6, and run the command again");
@@ -198,7 +202,8 @@ public record RepairSteps(Store store, Entry marker) {
     private CompletableFuture<Boolean> awaitOpen(int polls) {
         return store.pause(POLL_MS)
                 .thenCompose(paused -> store.get(CLUSTER_ID))
-                .thenCompose(id -> polls > 0 && StoreMarker.of(id).isPresent() ? awaitOpen(polls - 1) : completedFuture(true));
+                .thenCompose(id ->
+                        polls > 0 && StoreMarker.of(id).isPresent() ? awaitOpen(polls - 1) : completedFuture(true));
     }
 
     /** Applies the published inventory of a late broker, and then lets that broker register. */

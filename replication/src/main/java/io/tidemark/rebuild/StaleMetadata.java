@@ -80,7 +80,9 @@ final class StaleMetadata {
 
     /** Returns the brokers to which a partition is assigned, as a new set. */
     Set<Integer> replicas() {
-        return states.values().stream().flatMap(state -> Stream.concat(state.assignment().stream(), state.adding().stream())).collect(Collectors.toCollection(TreeSet::new));
+        return states.values().stream()
+                .flatMap(state -> Stream.concat(state.assignment().stream(), state.adding().stream()))
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     Map<UUID, TopicState> topics() {

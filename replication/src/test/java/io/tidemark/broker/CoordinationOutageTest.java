@@ -206,7 +206,9 @@ final class CoordinationOutageTest {
 
     @Test
     void shouldEndTheEpochOfALeadershipThatAListenerHasLost() {
-        client.admin().createTopic(NewTopic.builder("own").assignment(List.of(List.of(1))).build());
+        client.admin()
+                .createTopic(
+                        NewTopic.builder("own").assignment(List.of(List.of(1))).build());
         cluster.awaitSettled("own");
         RecordingListener listener = new RecordingListener();
         cluster.broker(1).addListener(listener);
@@ -214,7 +216,12 @@ final class CoordinationOutageTest {
 
         cluster.running().forEach(broker -> cluster.store().faults().heal(cluster.clientOf(broker.brokerId())));
 
-        Cluster.await("the second gain", () -> listener.events.stream().filter(event -> event.startsWith("+own")).count() > 1);
+        Cluster.await(
+                "the second gain",
+                () -> listener.events.stream()
+                                .filter(event -> event.startsWith("+own"))
+                                .count()
+                        > 1);
         assertEquals(1, Collections.frequency(listener.events, "+own-0@0"), listener.events::toString);
     }
 

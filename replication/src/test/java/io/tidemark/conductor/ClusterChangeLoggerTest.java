@@ -54,9 +54,14 @@ class ClusterChangeLoggerTest {
             var before = Records.store(cluster, Records.state(new Replica(1, 7)));
             var after = before.with(before.state().withLoss(new RecordLoss(99, from)), before.expected());
 
-            new ClusterChangeLogger(1, new ClusterView(), new PartitionLogBatcher((level, line) -> {}), () -> false).stateChanged(before, after);
+            new ClusterChangeLogger(1, new ClusterView(), new PartitionLogBatcher((level, line) -> {}), () -> false)
+                    .stateChanged(before, after);
 
-            assertEquals(1, logged.list.stream().filter(line -> line.getFormattedMessage().startsWith(event)).count());
+            assertEquals(
+                    1,
+                    logged.list.stream()
+                            .filter(line -> line.getFormattedMessage().startsWith(event))
+                            .count());
         }
     }
 

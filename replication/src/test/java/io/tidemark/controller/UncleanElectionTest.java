@@ -94,9 +94,23 @@ class UncleanElectionTest {
     @Test
     void shouldLeaveAHeldPartitionToTheOperatorBecauseItsSettingsMayBeOutdated() {
         List<Replica> marked = List.of(new Replica(1, Replica.LOST), new Replica(2, Replica.LOST));
-        PartitionState held = new PartitionState(List.of(1, 2), List.of(), List.of(), Replica.NONE, 5, 5, marked, List.of(), 1,
-            Durability.REPLICATED, 6, List.of(), RecordLoss.NONE, Replica.NONE, AcceptedRecords.NONE,
-            new RepairOutcome(-1, "held", false, List.of(), Optional.empty()));
+        PartitionState held = new PartitionState(
+                List.of(1, 2),
+                List.of(),
+                List.of(),
+                Replica.NONE,
+                5,
+                5,
+                marked,
+                List.of(),
+                2,
+                Durability.REPLICATED,
+                6,
+                List.of(),
+                RecordLoss.NONE,
+                Replica.NONE,
+                AcceptedRecords.NONE,
+                new RepairOutcome(-1, "held", false, List.of(), Optional.empty()));
         start(RATHER, held, broker(2, 20, 20));
 
         core.tick(60 * SECOND_NS);

@@ -218,7 +218,8 @@ class RestoredStoreTest {
         assertEquals(0, send(broker, "new"));
         broker.close();
         try (var strays = Files.newDirectoryStream(root.resolve("b1"), "t-0.*-stray")) {
-            CommandRun dump = CommandRun.of("log", "dump", "--records", strays.iterator().next().toString());
+            CommandRun dump = CommandRun.of(
+                    "log", "dump", "--records", strays.iterator().next().toString());
             assertTrue(dump.out().contains("old"), dump.describe());
         }
     }
@@ -235,7 +236,8 @@ class RestoredStoreTest {
 
         rebuild(0, "--cluster-id=" + admin.describeCluster().clusterId());
 
-        Supplier<String> reason = () -> admin.describeTopic("t").partitions().get(0).offlineReason();
+        Supplier<String> reason =
+                () -> admin.describeTopic("t").partitions().get(0).offlineReason();
         Machine.await("the reason", WAIT, () -> reason.get().contains("are repairing the metadata"), reason);
     }
 

@@ -17,7 +17,8 @@ import java.util.Set;
  */
 final class OfflineReasons {
     /** A repair ends all registrations, so they do not show which brokers run. */
-    private static final String REPAIR = "the brokers are repairing the metadata; 'tidemark cluster describe' says what they wait for";
+    private static final String REPAIR =
+            "the brokers are repairing the metadata; 'tidemark cluster describe' says what they wait for";
 
     private final Map<PartitionId, String> findings = new HashMap<>();
     private Map<PartitionId, String> reasons = Map.of();

@@ -46,8 +46,8 @@ final class ImportCommand extends Subcommand implements Runnable {
             out().println(
                             options.dryRun()
                                     ? "dry run: would import " + snapshot + " to " + target
-                                    : "imported " + snapshot + "; start all brokers together with coordination=" + target
- + "; they repair the metadata if it is older than their disks");
+                                    : "imported " + snapshot + "; start all brokers together with coordination="
+                                            + target + "; they repair the metadata if it is older than their disks");
         }
     }
 
