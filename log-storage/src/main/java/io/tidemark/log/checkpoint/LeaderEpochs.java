@@ -111,10 +111,8 @@ public final class LeaderEpochs {
     }
 
     public EpochEnd endOf(int epoch, long logStartOffset, long logEndOffset) {
-        int number = epochs.length - 1;
-        while (number >= 0 && epochs[number] > epoch) {
-            number--;
-        }
+        final int index = epoch >= latest() ? epochs.length - 1 : Arrays.binarySearch(epochs, epoch);
+        final int number = index >= 0 ? index : -index - 2;
         // Called for every fetch. A single allocation site lets escape analysis remove the result object.
         final int found = number < 0 ? BatchDescriptor.NO_EPOCH : epochs[number];
         final long next = number + 1 < epochs.length ? starts[number + 1] : logEndOffset;
