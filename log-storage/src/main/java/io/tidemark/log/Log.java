@@ -316,7 +316,10 @@ public final class Log implements AutoCloseable {
 
     /**
      * Like {@link #backup(Path)}, for logs that may be closed, or open in any process. It needs only read access to
-     * them, and does not flush them. If one log fails, it copies the others before it throws.
+     * them. If one log fails, it copies the others before it throws.
+     *
+     * <p>It fsyncs the unflushed records that it copies, so that a power failure cannot leave a log older than its
+     * backup. On Windows, that needs write access. If the fsync fails, it logs a warning and completes the backup.
      *
      * <p>The backup has at least every record that was flushed before the call. The logs of a store are copied one
      * after the other, so each is from another moment. A log that was deleted from its store stays in the backup.

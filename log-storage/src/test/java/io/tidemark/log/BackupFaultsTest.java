@@ -26,10 +26,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.UUID;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A backup is a state that its log has had, whatever the writer does meanwhile and wherever the backup stops. */
 @Tag("slow")
@@ -111,6 +114,56 @@ class BackupFaultsTest {
             return end;
         } finally {
             delete(copy);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldContinueAfterAPowerFailureOfTheLog(boolean isWindows) throws IOException {
+        for (int round = 0; round < (IS_LONG ? 200 : 6); round++) {
+            final Path source = root.resolve("source" + round);
+            final Path backup = root.resolve("backup" + round);
+            final Path image = root.resolve("image" + round);
+            final FaultyFileSystem disk =
+                    isWindows ? new FaultyFileSystem(seed).enforceWindowsRules() : new FaultyFileSystem(seed);
+            final TestTime time = new TestTime();
+            history.clear();
+            try (LogStore store =
+                    LogStore.open(source, LogStoreConfig.defaults(), disk, time.epochClock(), time.nanoClock())) {
+                final Log log = store.openLog(new TopicPartition("log", 0), new UUID(1, 1), SMALL);
+                for (int run = 0; run < round % 3; run++) {
+                    write(log, random.nextInt(20));
+                    if (random.nextBoolean()) {
+                        log.flush();
+                    }
+                    Backups.of(disk, source, backup);
+                }
+                write(log, round == 0 ? 0 : random.nextInt(20));
+                Backups.of(disk, source, backup);
+                disk.writeDurableImage(source, image);
+            }
+            try (Log log = Log.openSingleWriter(image, SMALL)) {
+                assertEquals(history, records(log));
+                write(log, 3);
+                assertEquals(history.size(), log.backup(backup).endOffset());
+            }
+        }
+    }
+
+    @Test
+    void shouldFsyncOnlyAnUnflushedLogAndCopyItEvenIfThatFails() {
+        final Path source = root.resolve("source");
+        final Path backup = root.resolve("backup");
+        final FaultyFileSystem disk = new FaultyFileSystem();
+        disk.failAll(FaultyFileSystem.Call.FORCE, file -> file.startsWith(source), new IOException("Invalid argument"));
+        try (Log log = open(Change.RETENTION);
+                Warnings warnings = new Warnings()) {
+            write(log, 2);
+            log.flush();
+            Backups.of(disk, source, backup);
+            write(log, 1);
+            assertEquals(3, Backups.of(disk, source, backup).get(0).endOffset());
+            assertEquals(1, warnings.count("cannot fsync the log"));
         }
     }
 

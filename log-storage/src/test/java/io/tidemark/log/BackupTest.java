@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.archive.remote.Home;
 import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.backup.Backups;
+import io.tidemark.log.io.CountingFileSystem;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
@@ -756,6 +757,27 @@ class BackupTest {
         }
         Log.salvage(source);
         assertEquals(3, Log.backup(source, backup).size());
+    }
+
+    @Test
+    void shouldMakeNoCallsForTheOtherLogsOfAStore() {
+        assertEquals(callsToBackUpOneOf(3), callsToBackUpOneOf(30));
+    }
+
+    private Map<String, Long> callsToBackUpOneOf(int logs) {
+        final Path data = root.resolve("store" + logs);
+        final Path target = root.resolve("backup" + logs);
+        try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
+            for (int i = 0; i < logs; i++) {
+                append(store.openShared("log" + i, SMALL), "a", 1);
+            }
+        }
+        Log.backup(data, target);
+        final CountingFileSystem counted = new CountingFileSystem();
+        Backups.of(counted.fileSystem(), data.resolve("log1-0"), target);
+        final Map<String, Long> calls = new TreeMap<>(counted.calls());
+        calls.keySet().retainAll(List.of("open", "list", "exists", "isDirectory", "sizeOf"));
+        return calls;
     }
 
     @Test

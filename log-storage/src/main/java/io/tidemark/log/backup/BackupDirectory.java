@@ -21,6 +21,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -270,8 +271,9 @@ final class BackupDirectory implements Closeable {
     void writeShared() throws IOException {
         if (hasEndedLogs) {
             final Staging staging = new Staging(fileSystem);
-            stage(SealedOffsets.logStarts(staging, directory), starts);
-            stage(SealedOffsets.recoveryPoints(staging, directory), recoveryPoints);
+            final Set<Path> present = new HashSet<>(fileSystem.list(directory));
+            stage(SealedOffsets.logStarts(staging, directory), starts, present);
+            stage(SealedOffsets.recoveryPoints(staging, directory), recoveryPoints, present);
             staging.replace(LogFile.META.in(directory), metaText());
             staging.commit();
             hasEndedLogs = false;
@@ -285,8 +287,8 @@ final class BackupDirectory implements Closeable {
         }
     }
 
-    private void stage(SealedOffsets file, Map<TopicPartition, Long> offsets) throws IOException {
-        offsets.entrySet().removeIf(entry -> entry.getValue() == 0 || !fileSystem.exists(directoryOf(entry.getKey())));
+    private void stage(SealedOffsets file, Map<TopicPartition, Long> offsets, Set<Path> present) throws IOException {
+        offsets.entrySet().removeIf(entry -> entry.getValue() == 0 || !present.contains(directoryOf(entry.getKey())));
         if (!file.areWritten(offsets) && !file.write(offsets)) {
             throw Objects.requireNonNull(file.failure());
         }

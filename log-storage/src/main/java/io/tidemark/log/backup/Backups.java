@@ -20,22 +20,25 @@ import io.tidemark.log.store.StoreFeatures;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Backs up logs of one data directory, which it only reads. See {@code Log.backup}. Single use, one thread. */
+/** Backs up logs of one data directory, which it never changes. See {@code Log.backup}. Single use, one thread. */
 public final class Backups {
     private static final Pattern BROKER = Pattern.compile("(?m)^(cluster|node|broker)\\.id=");
     private static final int SUPPRESSED_MAX = 100;
 
+    private final FileSystem disk;
     private final FileSystem fileSystem;
     private final Path source;
     private final Path target;
 
     private Backups(FileSystem fileSystem, Path source, Path target) {
+        this.disk = fileSystem;
         this.fileSystem = WindowsFileSystem.adapt(fileSystem);
         this.source = source.toAbsolutePath();
         this.target = Objects.requireNonNull(target, "dir").toAbsolutePath();
@@ -62,16 +65,15 @@ public final class Backups {
     /** Backs up all logs of a data directory, or the log whose own directory is given. */
     public static List<BackupReport> of(FileSystem fileSystem, Path path, Path target) {
         try {
-            final List<TopicPartition> all = logsIn(fileSystem, path);
+            final List<TopicPartition> all = logsIn(fileSystem, path, null);
             if (!all.isEmpty()) {
                 return new Backups(fileSystem, path, target).run(all);
             }
             final Path own = path.toAbsolutePath().normalize();
             final Path parent = Objects.requireNonNullElse(own.getParent(), own);
-            for (final TopicPartition log : logsIn(fileSystem, parent)) {
-                if (parent.resolve(log.toString()).equals(own)) {
-                    return new Backups(fileSystem, parent, target).run(List.of(log));
-                }
+            final List<TopicPartition> one = logsIn(fileSystem, parent, own);
+            if (!one.isEmpty()) {
+                return new Backups(fileSystem, parent, target).run(one);
             }
         } catch (final IOException e) {
             throw LogDirectories.failed("data directory cannot be listed", path, e);
@@ -80,20 +82,27 @@ public final class Backups {
                 + "; pass the directory of a standalone log or a log store, or of one log in it");
     }
 
-    private static List<TopicPartition> logsIn(FileSystem fileSystem, Path path) throws IOException {
+    /** Finds all logs, or only the one in a directory. Where names ignore case, only the listing has its spelling. */
+    private static List<TopicPartition> logsIn(FileSystem fileSystem, Path path, @Nullable Path only)
+            throws IOException {
         if (!fileSystem.isDirectory(path)) {
             return List.of();
         }
         final LogDirectories directories = new LogDirectories(fileSystem, path);
         final List<TopicPartition> logs = new ArrayList<>();
-        for (final TopicPartition log : directories.existing()) {
+        for (final Path entry : fileSystem.list(path)) {
+            final TopicPartition log = LogDirectories.parse(entry.getFileName().toString());
+            if (log == null || (only != null && !only.equals(entry))) {
+                continue;
+            }
             // Another directory can have such a name, and a new log has no file for a moment.
-            if (BackupDirectory.hasSegments(fileSystem, directories.directoryOf(log))
-                    || fileSystem.exists(LogFile.BOUNDS.in(directories.directoryOf(log)))
+            if (BackupDirectory.hasSegments(fileSystem, entry)
+                    || fileSystem.exists(LogFile.BOUNDS.in(entry))
                     || directories.topicIdOf(log).isPresent()) {
                 logs.add(log);
             }
         }
+        logs.sort(Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition));
         return logs;
     }
 
@@ -157,7 +166,7 @@ public final class Backups {
                     topicId,
                     sourceId,
                     hasArchive ? state.with(LogFeature.ARCHIVE) : state.without(LogFeature.ARCHIVE));
-            return new LogBackup(fileSystem, source, log, topicId, directory).run(store);
+            return new LogBackup(disk, source, log, topicId, directory).run(store);
         } catch (final IOException e) {
             throw failed(path, e);
         }

@@ -17,6 +17,8 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.ForwardingFileSystem;
+import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.readonly.LogCapture;
@@ -50,6 +52,9 @@ final class LogBackup {
     /** A snapshot's version and checksum. */
     private static final int SNAPSHOT_HEAD_BYTES = 6;
 
+    /** Unlike {@link #fileSystem}, it does not wait when Windows denies access. */
+    private final FileSystem disk;
+
     private final FileSystem fileSystem;
     private final Path source;
     private final TopicPartition name;
@@ -60,8 +65,9 @@ final class LogBackup {
     /** The files of the log's directory that belong to the new backup. */
     private final Set<Path> current = new HashSet<>();
 
-    LogBackup(FileSystem fileSystem, Path source, TopicPartition name, UUID topicId, BackupDirectory target) {
-        this.fileSystem = fileSystem;
+    LogBackup(FileSystem disk, Path source, TopicPartition name, UUID topicId, BackupDirectory target) {
+        this.disk = disk;
+        this.fileSystem = WindowsFileSystem.adapt(disk);
         this.source = source;
         this.name = name;
         this.topicId = topicId;
@@ -151,12 +157,50 @@ final class LogBackup {
                 corruption = e.getMessage();
                 continue;
             }
+            forceSource(log, parts);
             return install(log, parts, update);
         }
         throw new StorageException(
                 "the log is truncated, compacted or deleted faster than it can be copied: directory="
                         + source.resolve(name.toString()) + "; try again, or choose a faster disk",
                 change);
+    }
+
+    /**
+     * Makes the copied records durable in the log, which would otherwise be older than its backup after a power
+     * failure. A source that cannot be fsynced, such as a read-only or failing disk, is backed up all the same.
+     */
+    private void forceSource(LogCapture log, NavigableMap<Long, Part> parts) {
+        final long flushed = log.flushedOffset();
+        // Until its first flush, not even the id of a log need be durable.
+        if (flushed > 0 && flushed >= parts.lastEntry().getValue().end().offset()) {
+            return;
+        }
+        try {
+            force(LogFile.PARTITION_METADATA.in(log.directory()));
+            for (final Map.Entry<Long, Part> part : parts.entrySet()) {
+                if (part.getValue().end().offset() >= flushed) {
+                    force(log.directory().resolve(LogFile.SEGMENT.nameAt(part.getKey())));
+                }
+            }
+            // On Windows, the fsync of a file also covers its name.
+            if (!disk.isWindows()) {
+                disk.syncDirectory(log.directory());
+                disk.syncDirectory(source);
+            }
+        } catch (final IOException e) {
+            Warnings.ofStore("the backup cannot fsync the log: directory=" + log.directory() + ", cause=" + e
+                    + "; if a power failure takes unflushed records from the log, its next backup needs an empty"
+                    + " directory; flush the log before each backup, or check the disk and the permissions");
+        }
+    }
+
+    private void force(Path file) throws IOException {
+        try (FileHandle handle = disk.open(file, disk.isWindows() ? OpenMode.WRITE : OpenMode.READ)) {
+            handle.force();
+        } catch (final NoSuchFileException deleted) {
+            // The writer has deleted, truncated or compacted these records, and makes that durable itself.
+        }
     }
 
     private BackupReport install(LogCapture log, NavigableMap<Long, Part> parts, SegmentUpdate update)
