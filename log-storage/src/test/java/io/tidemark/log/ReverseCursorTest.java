@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.format.LostBatch;
+import io.tidemark.log.io.CountingFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.tail.OpenLogBatches;
@@ -86,6 +87,32 @@ class ReverseCursorTest {
         }
         final int length = kind < 3 ? batch.build(random.nextInt(3), (short) 0, 0) : batch.build(-1, (short) -1, -1);
         log.append(batch.buffer(), 0, length, 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "compacted", "backup"})
+    void shouldNotListTheDirectoryForEachSegment(String kind) {
+        final Path data = root.resolve("data");
+        final LogConfig config = kind.equals("compacted")
+                ? SMALL.toBuilder().cleanupPolicy(CleanupPolicy.COMPACT).build()
+                : SMALL;
+        try (Log log = Log.openSingleWriter(data, config)) {
+            for (int i = 0; i < 120; i++) {
+                log.append(new byte[] {(byte) (i % 3 == 0 ? 0 : i)}, new byte[1000]);
+            }
+            if (kind.equals("compacted")) {
+                log.compact();
+            }
+            log.backup(root.resolve("backup"));
+        }
+        final CountingFileSystem counted = new CountingFileSystem();
+        final Path directory = kind.equals("backup") ? root.resolve(kind) : data;
+        try (ReadOnlyLog log = new ReadOnlyLog(counted.fileSystem(), directory, () -> 0)) {
+            final ReverseCursor cursor = log.cursorBefore(120);
+            final long listings = counted.calls().get("list");
+            assertEquals(texts(log.read(0, 120)), texts(drain(cursor)));
+            assertTrue(counted.calls().get("list") - listings <= 4, counted.calls()::toString);
+        }
     }
 
     @Test

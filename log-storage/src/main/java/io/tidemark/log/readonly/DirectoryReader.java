@@ -51,6 +51,10 @@ public final class DirectoryReader {
         Outcome<T> run(Listing listing) throws IOException;
     }
 
+    private interface Lookup<T> {
+        T run() throws IOException;
+    }
+
     private final LogFiles files;
     private final SegmentReader reader;
     private final ArchivedRecords archive;
@@ -67,7 +71,19 @@ public final class DirectoryReader {
     }
 
     public long startOffset() {
-        final long start = confirmed(listing -> Outcome.of(files.startOffset(listing)));
+        return withArchive(confirmed(listing -> Outcome.of(files.startOffset(listing))));
+    }
+
+    /** Whether the log has deleted no records since it had this start. Does not list the directory. */
+    public boolean stillStartsAt(long offset) {
+        final Listing known = latest;
+        return known != null
+                && !known.bases().isEmpty()
+                && files.exists(known.bases().first(), LogFile.SEGMENT.text())
+                && withArchive(unlisted(() -> files.startOffset(known))) == offset;
+    }
+
+    private long withArchive(long start) {
         final RemoteFile remote = archive.file();
         return remote == null ? start : Math.min(start, remote.startOffset());
     }
@@ -90,29 +106,17 @@ public final class DirectoryReader {
 
     /** Returns the offset up to which the writer has recorded its flushes. */
     public long flushedOffset() {
-        try {
-            return files.recoveryPoint();
-        } catch (final IOException e) {
-            return confirmed(listing -> Outcome.of(files.recoveryPoint()));
-        }
+        return unlisted(files::recoveryPoint);
     }
 
     /** Also checks that the directory still holds the same log, so it validates what was read before the call. */
     public TruncationHistory truncations() {
-        try {
-            return files.truncations();
-        } catch (final IOException e) {
-            return confirmed(listing -> Outcome.of(files.truncations()));
-        }
+        return unlisted(files::truncations);
     }
 
     /** Returns the progress of compaction, without its times. */
     public CleanerCheckpoint compaction() {
-        try {
-            return files.compaction();
-        } catch (final IOException e) {
-            return confirmed(listing -> Outcome.of(files.compaction()));
-        }
+        return unlisted(files::compaction);
     }
 
     /** Returns the log's id as text, which is empty if it has none yet. */
@@ -208,6 +212,14 @@ public final class DirectoryReader {
         }
     }
 
+    private <T> T unlisted(Lookup<T> lookup) {
+        try {
+            return lookup.run();
+        } catch (final IOException e) {
+            return confirmed(listing -> Outcome.of(lookup.run()));
+        }
+    }
+
     private <T> T confirmed(Attempt<T> attempt) {
         String previous = null;
         IOException failure = null;
@@ -246,6 +258,10 @@ public final class DirectoryReader {
             final Long next = segments.higher(base);
             result = reader.read(base, next == null ? Long.MAX_VALUE : next, offset);
             if (result.batches().capacity() > 0) {
+                if (base <= offset && next != null) {
+                    // No other file can fill a gap within a closed segment.
+                    return Outcome.of(result.batches());
+                }
                 // The writer completes a segment before it writes to the next.
                 return incomplete == null ? found(result.batches(), offset) : incomplete;
             }

@@ -18,6 +18,7 @@ import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.layout.SegmentFileName;
+import io.tidemark.log.origin.Checkpointed;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.origin.StaleFiles;
 import io.tidemark.log.origin.StoreView;
@@ -42,6 +43,9 @@ final class LogFiles {
      */
     record Listing(NavigableSet<Long> bases, boolean isFirstMissing) {}
 
+    /** An origin, and what the files that a writer changes said just before it was determined. */
+    private record KnownOrigin(LogOrigin origin, List<Object> checkpoints) {}
+
     private final FileSystem fileSystem;
     private final Path dataDirectory;
     private final Path directory;
@@ -59,6 +63,8 @@ final class LogFiles {
     private volatile boolean isSettled;
 
     private volatile long home;
+    /** Determining it visits every segment, so it is kept until the next listing or change of a checkpoint. */
+    private volatile @Nullable KnownOrigin known;
 
     LogFiles(FileSystem fileSystem, Path dataDirectory, TopicPartition partition, @Nullable StoreView shared) {
         this.fileSystem = fileSystem;
@@ -74,6 +80,7 @@ final class LogFiles {
 
     Listing list() throws IOException {
         requireSameLog();
+        known = null;
         final NavigableSet<Long> bases = new TreeSet<>();
         final NavigableSet<Long> summaries = new TreeSet<>();
         for (final Path file : withoutStale(fileSystem.list(directory))) {
@@ -231,7 +238,16 @@ final class LogFiles {
 
     private LogOrigin origin() throws IOException {
         final StoreView store = shared != null ? shared : new StoreView(fileSystem, dataDirectory);
-        final LogOrigin origin = LogOrigin.read(fileSystem, directory, store.about(partition));
+        final Checkpointed stored = store.about(partition);
+        final String bounds = String.valueOf(SmallFile.read(fileSystem, LogFile.BOUNDS.in(directory)));
+        final List<Object> checkpoints =
+                List.of(bounds, stored.state().run(), stored.logStart(), stored.recoveryPoint());
+        final KnownOrigin last = known;
+        if (last != null && last.checkpoints.equals(checkpoints)) {
+            return last.origin;
+        }
+        final LogOrigin origin = LogOrigin.read(fileSystem, directory, stored);
+        known = new KnownOrigin(origin, checkpoints);
         home = origin.store().home();
         isSettled = shared == null
                 && origin.kind() == LogOrigin.Kind.ORIGINAL

@@ -28,6 +28,7 @@ public final class DirectoryBatches implements BatchSource {
         this.name = name;
         this.requireOpen = requireOpen;
         generation = reader.truncations().generation();
+        startOffset = reader.startOffset();
     }
 
     @Override
@@ -49,7 +50,9 @@ public final class DirectoryBatches implements BatchSource {
     public long check(long offset, boolean mustBeCurrent) {
         requireOpen.run();
         if (mustBeCurrent || clock.nanoTime() - checkedNs > REFRESH_NS) {
-            startOffset = reader.startOffset();
+            if (!reader.stillStartsAt(startOffset)) {
+                startOffset = reader.startOffset();
+            }
             truncatedTo = reader.truncations().lowestEndSince(generation);
             checkedNs = clock.nanoTime();
         }
