@@ -506,7 +506,7 @@ public final class LogStore implements AutoCloseable {
      * Sets the listener that decides whether a log fails when {@link #maintain()} finds corruption. By default a
      * replica fails, and any other log stays usable and logs an error, unless one of its segments has disappeared.
      *
-     * @param listener returns true to fail the log; called by the maintenance thread, possibly once per scrub interval;
+     * @param listener returns true to fail the log; called by the maintenance thread, possibly repeatedly;
      *     must not block or use the log
      */
     public void onCorruption(BiPredicate<Log, CorruptLogException> listener) {

@@ -36,9 +36,9 @@ import java.util.OptionalInt;
  * @param reserveBytes disk space to keep free, 0 or more; default {@link #RESERVE_BY_DISK}: 5% of the disk, at most 1
  *     GiB. Appends that would use it throw {@link DiskFullException}. Compaction, salvage, tombstones and transaction
  *     markers may use it, and it grows if the copy of a segment needs more.
- * @param scrubInterval period in which all closed segments are checked for corruption, 0 (never) to 365 days; default 7
- *     days, or 1.7 MB/s per TB. A corrupt log fails with a {@link CorruptLogException} as the cause, so that it can be
- *     restored from another replica.
+ * @param scrubInterval period in which all closed segments, and the active segments of replicas, are checked for
+ *     corruption, 0 (never) to 365 days; default 7 days, or 1.7 MB/s per TB. Unless it is 0, a replica's active segment
+ *     is also checked right after its open. See {@link LogStore#onCorruption} for what happens to a corrupt log.
  * @param cleanerMemoryBytes maximum heap for the key map and the buffers of compaction, which exist only during a pass,
  *     1 KiB to 1 GiB; default a sixteenth of the maximum heap, at most 128 MiB. A key needs its length plus about 30
  *     bytes. More keys than fit take several passes. The map gets at least half, whatever the batches need.

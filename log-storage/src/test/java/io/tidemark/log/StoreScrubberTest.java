@@ -11,6 +11,7 @@ import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.watchdog.TestSeed;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -20,12 +21,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The scrubber finds corruption in closed segments, without false positives. */
+/** The scrubber finds corruption in closed segments and in all of a replica, without false positives. */
 @Tag("windows")
 @Tag("windows-long")
 class StoreScrubberTest {
@@ -157,6 +161,99 @@ class StoreScrubberTest {
             flip(file, 4 * size + 100);
             maintainForAnInterval(store);
             assertTrue(log.isFailed());
+        }
+    }
+
+    private static Log openReplica(LogStore store) {
+        return store.openLog(ORDERS, TOPIC, SMALL, () -> 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {7, 11, 15, 100})
+    void shouldCheckTheActiveSegmentOnlyOfAReplica(int at) throws IOException {
+        try (LogStore store = open(directory, INTERVAL)) {
+            final Log replica = openReplica(store);
+            final Log other = store.openLog(new TopicPartition("other", 0), TOPIC, SMALL);
+            for (final Log log : List.of(replica, other)) {
+                // The raised offset of the first batch is that of the last one.
+                for (int i = 0; i < 17; i++) {
+                    TestBatches.append(log, 5, "v".repeat(50));
+                }
+                flip(directory.resolve(log.partition().toString()).resolve(FIRST), at);
+            }
+            maintainForAnInterval(store);
+            assertTrue(replica.isFailed());
+            assertFalse(other.isFailed());
+        }
+    }
+
+    // A follower often truncates right after its start, which replaces the segment that is being read.
+    @ParameterizedTest
+    @ValueSource(ints = {5, 8})
+    void shouldCheckTheActiveSegmentOfAReplicaOnceAfterItsOpen(int endOffset) throws IOException {
+        try (LogStore store = open(directory, INTERVAL)) {
+            fill(openReplica(store), 8);
+        }
+        for (final boolean isCorrupt : List.of(false, true)) {
+            try (LogStore store = open(directory, INTERVAL)) {
+                final Log log = openReplica(store);
+                store.maintain();
+                if (isCorrupt) {
+                    flip(directory.resolve(ORDERS.toString()).resolve(FIRST), 100);
+                    log.truncateTo(endOffset);
+                }
+                for (int i = 0; i < 5; i++) {
+                    time.pass(Duration.ofSeconds(1));
+                    store.maintain();
+                }
+                assertEquals(isCorrupt, log.isFailed());
+                assertTrue(isCorrupt || store.scrubbedBytes() == log.sizeBytes());
+            }
+        }
+    }
+
+    @Test
+    void shouldLeaveALogThatGrowsFasterThanItIsRead() throws IOException {
+        try (LogStore store = open(directory, INTERVAL)) {
+            final Log busy = store.openLog(new TopicPartition("busy", 0), TOPIC, SMALL);
+            fill(busy, 30);
+            maintain(store);
+            final Log quiet = openReplica(store);
+            fill(quiet, 2);
+            flip(directory.resolve(ORDERS.toString()).resolve(FIRST), 100);
+            for (int i = 0; i < STEPS && !quiet.isFailed(); i++) {
+                fill(busy, 10);
+                maintain(store);
+            }
+            assertTrue(quiet.isFailed());
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldNotFailAReplicaThatIsWrittenConcurrently() {
+        final SplittableRandom random = new SplittableRandom(TestSeed.get());
+        try (LogStore store = open(directory, Duration.ofMillis(1))) {
+            final AtomicBoolean isDone = new AtomicBoolean();
+            final CompletableFuture<Void> maintenance = CompletableFuture.runAsync(() -> {
+                while (!isDone.get()) {
+                    time.pass(Duration.ofMillis(1));
+                    store.maintain();
+                }
+            });
+            final Log log = openReplica(store);
+            try {
+                for (int i = 0; !maintenance.isDone() && (i < 5000 || store.scrubbedBytes() < 1 << 20); i++) {
+                    TestBatches.append(log, i / 7, "v".repeat(random.nextInt(100)));
+                    if (random.nextInt(50) == 0) {
+                        log.truncateTo(random.nextLong(log.logEndOffset()));
+                    }
+                }
+            } finally {
+                isDone.set(true);
+                maintenance.join();
+            }
+            assertFalse(log.isFailed());
         }
     }
 
@@ -372,7 +469,7 @@ class StoreScrubberTest {
                 assertFalse(known.isFailed());
             }
         }
-        final Log opened = store.openLog(partition, TOPIC, SMALL);
+        final Log opened = store.openLog(partition, TOPIC, SMALL, () -> Long.MAX_VALUE - partition.partition());
         open[partition.partition()] = opened;
         return opened;
     }

@@ -419,7 +419,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
         return BrokerSetting.CLEANER_MEMORY_BYTES.get(values.byName);
     }
 
-    /** Returns the period in which all closed segments are checked for corruption. */
+    /** Returns the period in which all segments are checked for corruption. */
     public Duration scrubInterval() {
         return BrokerSetting.SCRUB_INTERVAL.get(values.byName);
     }
@@ -901,7 +901,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
         }
 
         /**
-         * Sets the period in which all closed segments are checked for corruption. 0 (disabled) to 365 days; default 7
+         * Sets the period in which all segments are checked for corruption. 0 (disabled) to 365 days; default 7
          * days. Key: {@code scrub.interval.ms}.
          */
         public Builder scrubInterval(Duration value) {

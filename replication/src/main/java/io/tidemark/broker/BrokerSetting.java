@@ -258,7 +258,7 @@ record BrokerSetting<T>(
             MemoryDefaults.cleanerBytes(MEMORY_BYTES.defaultValue()),
             KIB,
             GIB);
-    // Key scrub.interval.ms (Storage): Time to verify all closed segments once; 0 for never.
+    // Key scrub.interval.ms (Storage): Time to verify all segments once; 0 for never.
     static final BrokerSetting<Duration> SCRUB_INTERVAL =
             duration("scrubInterval", "scrub.interval.ms", ofDays(7), Duration.ZERO, ofDays(365));
     // Key flush.interval.ms (Storage): Time after which new records are fsynced in the background. Acknowledgements do

@@ -170,6 +170,37 @@ final class CorruptReplicaTest {
     }
 
     @Test
+    @Tag("slow")
+    void shouldRepairTheActiveSegmentRightAfterARestart() throws IOException {
+        fill(2, NEVER);
+        cluster.close(2);
+        corrupt(2, RECORDS - 2, Change.PAYLOAD);
+        cluster.start(2);
+
+        awaitRepair(2, 2);
+    }
+
+    // Broker 2 finds the corruption while the partition has no leader, and is then its only replica.
+    @Test
+    @Tag("slow")
+    void shouldKeepACorruptReplicaThatHasNoLeader() throws IOException {
+        fill(3, NEVER);
+        cluster.close(2);
+        Cluster.await("two are in sync", () -> cluster.state("t", 0).isr().size() == 2);
+        cluster.close(3);
+        cluster.close(1);
+        corrupt(2, RECORDS - 2, Change.PAYLOAD);
+        cluster.start(2);
+        Cluster.await("the corruption is counted", () -> counter(2, "log.corruptions") > 0);
+        try (Client client = Client.connect(cluster.addresses())) {
+            client.admin().electUnclean("t");
+        }
+
+        readFrom(RECORDS - 1, Client.connect(cluster.addresses()));
+        assertEquals(List.of(), quarantined(2));
+    }
+
+    @Test
     void shouldReportAWrongOffsetInTheLastBatch() throws IOException {
         fill(1, NEVER);
         corrupt(1, RECORDS - 1, Change.FAR_OFFSET);

@@ -19,13 +19,20 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Exposes a log's closed segments to the scrubber and the cleaner. Maintenance thread only. */
+/**
+ * Exposes a log's closed segments to the scrubber and the cleaner. The scrubber also gets the active segment of a
+ * replica, which another replica can repair. Maintenance thread only.
+ */
 public final class ClosedSegments {
     private final Predicate<CorruptLogException> mustFail;
     private final LogContext context;
     private final LogStatus status;
     private final LogSegments segments;
     private final LogSettings settings;
+    /** From here to the end of the earlier runs, the open may have trusted batches that nothing has read since. */
+    private long unreadOffset;
+
+    private volatile @Nullable Runnable report;
 
     public ClosedSegments(LogOwners owners, Predicate<CorruptLogException> mustFail) {
         context = owners.context();
@@ -33,15 +40,19 @@ public final class ClosedSegments {
         segments = owners.segments();
         settings = owners.settings();
         this.mustFail = mustFail;
+        final LogView view = segments.view();
+        unreadOffset = view.segment(view.firstUnsealed()).baseOffset();
     }
 
     /** Returns the bytes to scrub, or 0 if the log is closed or has failed. */
     public long sizeBytes() {
         final LogView view = segments.view();
-        return status.isUsable() ? view.sizeBytes() - view.active().size() : 0;
+        return status.isUsable()
+                ? view.sizeBytes() - (context.isReplica() ? 0 : view.active().size())
+                : 0;
     }
 
-    /** Returns the base offset of the segment at a byte position within all closed segments. */
+    /** Returns the base offset of the segment at a byte position within the log. */
     public long baseOffsetAt(long position) {
         final LogView view = segments.view();
         long left = position;
@@ -53,20 +64,38 @@ public final class ClosedSegments {
         return view.segment(number).baseOffset();
     }
 
-    /** Starts scrubbing the next sealed segment, or returns null if there is none. */
-    public @Nullable SegmentScrubber scrub(long fromOffset) {
+    /** Starts scrubbing the first segment that begins in a range, or returns null if there is none to scrub. */
+    public @Nullable SegmentScrubber scrub(long fromOffset, long toOffset) {
         final LogView view = segments.view();
-        int number = view.floor(fromOffset);
-        if (view.segment(number).baseOffset() < fromOffset) {
-            number++;
+        final int floor = view.floor(fromOffset);
+        return scrub(view, view.segment(floor).baseOffset() < fromOffset ? floor + 1 : floor, toOffset);
+    }
+
+    /** Starts scrubbing the next segment that a replica's open has not read in full, or returns null. */
+    public @Nullable SegmentScrubber scrubUnread() {
+        final LogView view = segments.view();
+        final long end = segments.recoveredEnd();
+        return unreadOffset < end && context.isReplica() ? scrub(view, view.floor(unreadOffset), end) : null;
+    }
+
+    /** Moves on from a segment of {@link #scrubUnread}, unless a truncation or compaction has replaced it. */
+    public void markRead(SegmentScrubber scrubber) {
+        if (holds(scrubber.segment())) {
+            unreadOffset = scrubber.endOffset();
         }
-        if (!status.isUsable()
-                || number >= view.segmentCount() - 1
-                || !view.segment(number).isSealed()) {
+    }
+
+    private @Nullable SegmentScrubber scrub(LogView view, int number, long toOffset) {
+        if (!status.isUsable() || number == view.segmentCount()) {
             return null;
         }
-        final long endOffset = view.segment(number + 1).baseOffset();
-        return new SegmentScrubber(context.files().fileSystem(), view.segment(number), endOffset, this::isEpochOf);
+        final Segment segment = view.segment(number);
+        final boolean isSealed = segment != view.active() && segment.isSealed();
+        if (segment.baseOffset() >= toOffset || !(isSealed || context.isReplica())) {
+            return null;
+        }
+        final long endOffset = view.endOf(number, view.endOffset());
+        return new SegmentScrubber(context.files().fileSystem(), segment, endOffset, isSealed, this::isEpochOf);
     }
 
     /** Epochs before the log start are forgotten, and a log from Kafka may not know its earliest ones. */
@@ -93,12 +122,14 @@ public final class ClosedSegments {
         }
         MappedFile mapping = null;
         try {
+            // First, because the mapping may not cover a later size.
+            final int size = segment.size();
             mapping = segment.acquire();
             if (mapping == null) {
                 return false;
             }
-            final int at = segment.positionOf(mapping.contents(), start, segment.size());
-            if (at == segment.size()) {
+            final int at = segment.positionOf(mapping.contents(), start, size);
+            if (at == size) {
                 return false;
             }
             final long baseOffset = BatchDescriptor.baseOffset(mapping.contents(), at);
@@ -144,6 +175,18 @@ public final class ClosedSegments {
             if (holds(segment) && mustFail.test(corruption)) {
                 status.fail("log is corrupt", corruption);
             }
+            if (holds(segment) && context.replicaLimits() != null) {
+                report = () -> fail(segment, corruption);
+            }
+        }
+    }
+
+    /** Repeats the last report to a broker, which drops it while it is overloaded or has yet to serve the log. */
+    public void repeatReport() {
+        final Runnable last = report;
+        if (last != null) {
+            report = null;
+            last.run();
         }
     }
 }

@@ -12,8 +12,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Verifies offsets, epochs and checksums of a closed segment, one chunk at a time, keeping no file open in between.
- * Corruption is confirmed by a second read before it is reported. Single use, one thread.
+ * Verifies offsets, epochs and checksums of a segment, one chunk at a time, keeping no file open in between. It reads
+ * only bytes that were published before it began, which never change. Corruption is confirmed by a second read before
+ * it is reported. Single use, one thread.
  */
 public final class SegmentScrubber {
     /** Maximum number of bytes that are read at a time: some milliseconds on a slow disk. */
@@ -23,6 +24,7 @@ public final class SegmentScrubber {
     private final Segment segment;
     private final long endOffset;
     private final Epochs epochs;
+    private final boolean isSealed;
     private final int size;
     private final CRC32C crc = new CRC32C();
     /** Where the current batch begins; all before it are valid. */
@@ -44,13 +46,14 @@ public final class SegmentScrubber {
         boolean allows(int epoch, long baseOffset, long lastOffset);
     }
 
-    public SegmentScrubber(FileSystem fileSystem, Segment segment, long endOffset, Epochs epochs) {
+    /** Unless the segment was sealed when {@code endOffset} was taken, it may have grown or rolled since. */
+    public SegmentScrubber(FileSystem fileSystem, Segment segment, long endOffset, boolean isSealed, Epochs epochs) {
         this.fileSystem = fileSystem;
         this.segment = segment;
         this.endOffset = endOffset;
         this.epochs = epochs;
+        this.isSealed = isSealed;
         this.size = segment.size();
-
         this.nextOffset = segment.baseOffset();
     }
 
@@ -72,9 +75,14 @@ public final class SegmentScrubber {
         return nextOffset;
     }
 
-    /** The base offset of the next segment. */
+    /** The base offset of the next segment, or the log end when the check began. */
     public long endOffset() {
         return endOffset;
+    }
+
+    /** Whether a sealed segment has been checked to its end, so that the next one must continue it. */
+    public boolean isAtSealedEnd() {
+        return isSealed && checkedTo == size;
     }
 
     public boolean isInDoubt() {
@@ -86,8 +94,8 @@ public final class SegmentScrubber {
         if (batchPosition <= position) {
             return false;
         }
-        position = batchPosition;
-        checkedTo = batchPosition;
+        position = Math.min(batchPosition, size);
+        checkedTo = position;
         nextOffset = baseOffset;
         epoch = 0;
         isInDoubt = false;
@@ -125,7 +133,7 @@ public final class SegmentScrubber {
         }
         segment.verified().forget();
         return new CorruptLogException(
-                "closed segment is corrupt: file=" + segment.path() + ", position=" + position + ", offset="
+                "segment is corrupt: file=" + segment.path() + ", position=" + position + ", offset="
                         + nextOffset + ", problem=" + problem
                         + "; nothing was truncated",
                 cause);
@@ -145,7 +153,15 @@ public final class SegmentScrubber {
                     return null;
                 }
                 headers.moveTo(position);
-                final String problem = headers.next() ? begin(headers) : "invalid batch header, " + headers.problem();
+                if (!headers.next()) {
+                    return "invalid batch header, " + headers.problem();
+                }
+                if (!isSealed && nextOffset == endOffset && headers.baseOffset() >= endOffset) {
+                    // An append publishes the segment's size before the log end.
+                    checkedTo = size;
+                    return null;
+                }
+                final String problem = begin(headers);
                 if (problem != null) {
                     return problem;
                 }
@@ -175,7 +191,7 @@ public final class SegmentScrubber {
         batchEpoch = batch.leaderEpoch();
         if (baseOffset < nextOffset || batchLastOffset >= endOffset) {
             return "offsets overlap, field=baseOffset, stored=" + baseOffset + ", lastOffset=" + batchLastOffset
-                    + ", nextSegment=" + endOffset;
+                    + ", endOffset=" + endOffset;
         }
         if (batchEpoch < epoch) {
             return "leader epoch decreases, field=partitionLeaderEpoch, stored=" + batchEpoch + ", before=" + epoch;

@@ -14,8 +14,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rereads all closed segments once per interval, one chunk per cycle, to find corruption while other replicas still
- * have the data. Cached pages are read from memory. Maintenance thread only.
+ * Rereads the segments once per interval, one chunk per cycle, to find corruption while other replicas still have the
+ * data. A second, faster pass reads the last segments of each replica that was opened, because an open skips flushed
+ * batches. Cached pages are read from memory. Maintenance thread only.
  */
 public final class StoreScrubber {
     /** Avoids competing with startup. Capped at a tenth of the interval. */
@@ -25,26 +26,29 @@ public final class StoreScrubber {
     private static final int SHORTEST_PART = 10;
     /** Limits catch-up reading after a pause. */
     private static final long BURST_MS = 1000;
+    /** About 16 MiB/s, which leaves most of a slow disk to appends. */
+    private static final int UNREAD_BYTES_PER_MS = 16 << 10;
+
+    private static final long SEARCH_INTERVAL_MS = 1000;
 
     private final StoreBudgets budgets;
     private final long intervalMs;
     private final AtomicLong bytes = new AtomicLong();
-    private @Nullable Reading reading;
+    private final Pass regular = new Pass();
+    private final Pass unread = new Pass();
 
     private int place;
     private @Nullable TopicPartition partition;
     private long nextOffset;
+    /** The log end when the pass reached this log, which may grow faster than it is read. */
+    private long endOffset;
+
     private boolean isPlaced;
-    private double bytesPerMs;
-    private double creditBytes;
     private long measureAtMs;
+    private long searchAtMs;
     private long seenMs;
 
-    private record Reading(ClosedSegments log, SegmentScrubber scrubber) {
-        boolean isUnfinished() {
-            return scrubber.nextBytes() > 0 && log.holds(scrubber.segment());
-        }
-    }
+    private record Reading(ClosedSegments log, SegmentScrubber scrubber) {}
 
     /**
      * Creates an instance.
@@ -55,6 +59,7 @@ public final class StoreScrubber {
         this.budgets = budgets;
         this.intervalMs = interval.toMillis();
         this.measureAtMs = nowMs + Math.min(START_DELAY_MS, intervalMs / SHORTEST_PART);
+        this.searchAtMs = nowMs;
         this.seenMs = nowMs;
     }
 
@@ -67,57 +72,38 @@ public final class StoreScrubber {
         if (intervalMs == 0) {
             return 0;
         }
-        earn(logs, nowMs);
-        Reading current = reading;
-        if (current == null || !current.isUnfinished()) {
-            current = next(logs);
-            reading = current;
+        if (nowMs - measureAtMs >= 0) {
+            measure(logs, nowMs);
         }
-        if (current == null) {
-            return 0;
-        }
-        final SegmentScrubber scrubber = current.scrubber;
-        final int next = scrubber.nextBytes();
-        if (next > creditBytes && !scrubber.isInDoubt()) {
-            return 0;
-        }
-        creditBytes -= next;
-        bytes.addAndGet(next);
-        try {
-            final byte[] piece = budgets.takeScrubBuffer();
-            final CorruptLogException corruption = scrubber.next(piece);
-            budgets.giveBack(piece);
-            if (corruption != null) {
-                if (!current.log.skipDeleted(scrubber)) {
-                    current.log.fail(scrubber.segment(), corruption);
-                    reading = null;
-                }
-            } else if (scrubber.nextBytes() == 0) {
-                current.log.checkNoneMissing(scrubber.segment(), scrubber.nextOffset(), scrubber.endOffset());
+        if (nowMs - searchAtMs >= 0) {
+            searchAtMs = nowMs + SEARCH_INTERVAL_MS;
+            unread.bytesPerMs = UNREAD_BYTES_PER_MS;
+            for (int i = 0; i < logs.size(); i++) {
+                logs.get(i).closedSegments().repeatReport();
             }
-        } catch (final IOException e) {
-            // Not corruption (for example, no file descriptors). The next pass retries.
-            reading = null;
         }
-        return 1;
+        if (regular.needsSegment()) {
+            regular.begin(next(logs));
+        }
+        if (unread.needsSegment()) {
+            unread.begin(nextUnread(logs));
+        }
+        final long elapsedMs = nowMs - seenMs;
+        seenMs = nowMs;
+        return regular.read(elapsedMs) + unread.read(elapsedMs);
     }
 
-    private void earn(List<OpenLog> logs, long nowMs) {
-        if (nowMs - measureAtMs >= 0) {
-            measureAtMs = nowMs + Math.min(MEASURE_INTERVAL_MS, intervalMs / SHORTEST_PART);
-            long closedBytes = 0;
-            for (int i = 0; i < logs.size(); i++) {
-                closedBytes += logs.get(i).closedSegments().sizeBytes();
-            }
-            bytesPerMs = (double) closedBytes / intervalMs;
-            if (!isPlaced && closedBytes > 0) {
-                isPlaced = true;
-                place(logs, new SplittableRandom(nowMs).nextLong(closedBytes));
-            }
+    private void measure(List<OpenLog> logs, long nowMs) {
+        measureAtMs = nowMs + Math.min(MEASURE_INTERVAL_MS, intervalMs / SHORTEST_PART);
+        long sizeBytes = 0;
+        for (int i = 0; i < logs.size(); i++) {
+            sizeBytes += logs.get(i).closedSegments().sizeBytes();
         }
-        final double most = Math.max(SegmentScrubber.PIECE_BYTES, bytesPerMs * BURST_MS);
-        creditBytes = Math.min(creditBytes + bytesPerMs * (nowMs - seenMs), most);
-        seenMs = nowMs;
+        regular.bytesPerMs = (double) sizeBytes / intervalMs;
+        if (!isPlaced && sizeBytes > 0) {
+            isPlaced = true;
+            place(logs, new SplittableRandom(nowMs).nextLong(sizeBytes));
+        }
     }
 
     /**
@@ -130,42 +116,105 @@ public final class StoreScrubber {
             final ClosedSegments log = logs.get(place).closedSegments();
             final long size = log.sizeBytes();
             if (left < size) {
-                partition = logs.get(place).partition();
-                nextOffset = log.baseOffsetAt(left);
+                enter(logs.get(place), log.baseOffsetAt(left));
                 return;
             }
             left -= size;
         }
     }
 
-    /** The next closed segment of the same log or of one after it; null when there is none in all logs. */
-    private @Nullable Reading next(List<OpenLog> logs) {
+    private void enter(OpenLog log, long fromOffset) {
+        partition = log.partition();
+        nextOffset = fromOffset;
+        endOffset = log.owners().segments().view().endOffset();
+    }
 
+    /** The next segment of the same log or of one after it; null when there is none in all logs. */
+    private @Nullable Reading next(List<OpenLog> logs) {
         // Visit the first log again at the end, for its earlier segments.
-        final int most = logs.isEmpty() || bytesPerMs == 0 ? 0 : logs.size() + 1;
-        for (int i = 0; i < most; i++) {
+        for (int i = 0; !logs.isEmpty() && i <= logs.size(); i++) {
             place = place < logs.size() ? place : 0;
             final OpenLog log = logs.get(place);
             if (!log.partition().equals(partition)) {
-                partition = log.partition();
-                nextOffset = 0;
+                enter(log, 0);
             }
-            final ClosedSegments closed = log.closedSegments();
-            final SegmentScrubber scrubber = closed.scrub(nextOffset);
+            final SegmentScrubber scrubber = log.closedSegments().scrub(nextOffset, endOffset);
             if (scrubber != null) {
                 nextOffset = scrubber.segment().baseOffset() + 1;
-                return new Reading(closed, scrubber);
+                return new Reading(log.closedSegments(), scrubber);
             }
             place++;
             partition = null;
         }
-        // Idle until there are closed segments.
-        bytesPerMs = 0;
+        return null;
+    }
+
+    private @Nullable Reading nextUnread(List<OpenLog> logs) {
+        if (unread.reading != null) {
+            unread.reading.log.markRead(unread.reading.scrubber);
+        }
+        for (int i = 0; i < logs.size(); i++) {
+            final SegmentScrubber scrubber = logs.get(i).closedSegments().scrubUnread();
+            if (scrubber != null) {
+                return new Reading(logs.get(i).closedSegments(), scrubber);
+            }
+        }
         return null;
     }
 
     /** Returns the longest pause between two runs that keeps the rate. */
     long pauseMaxMs() {
+        final double bytesPerMs = Math.max(regular.bytesPerMs, unread.bytesPerMs);
         return bytesPerMs > 0 ? (long) (SegmentScrubber.PIECE_BYTES / bytesPerMs) : Long.MAX_VALUE;
+    }
+
+    /** Reads one segment after another at a rate. Without a segment, it is idle until the rate is set again. */
+    private final class Pass {
+        private @Nullable Reading reading;
+        private boolean isFinished;
+        private double bytesPerMs;
+        private double creditBytes;
+
+        boolean needsSegment() {
+            return reading == null ? bytesPerMs > 0 : isFinished || !reading.log.holds(reading.scrubber.segment());
+        }
+
+        void begin(@Nullable Reading next) {
+            reading = next;
+            isFinished = false;
+            bytesPerMs = next == null ? 0 : bytesPerMs;
+        }
+
+        int read(long elapsedMs) {
+            final double most = Math.max(SegmentScrubber.PIECE_BYTES, bytesPerMs * BURST_MS);
+            creditBytes = Math.min(creditBytes + bytesPerMs * elapsedMs, most);
+            if (reading == null) {
+                return 0;
+            }
+            final SegmentScrubber scrubber = reading.scrubber;
+            // An empty segment has a cost too, or a pass over such segments would never pause.
+            final int cost = Math.max(1, scrubber.nextBytes());
+            if (cost > creditBytes && !scrubber.isInDoubt()) {
+                return 0;
+            }
+            creditBytes -= cost;
+            bytes.addAndGet(scrubber.nextBytes());
+            try {
+                final byte[] piece = budgets.takeScrubBuffer();
+                final CorruptLogException corruption = scrubber.next(piece);
+                budgets.giveBack(piece);
+                if (corruption != null && !reading.log.skipDeleted(scrubber)) {
+                    reading.log.fail(scrubber.segment(), corruption);
+                    isFinished = true;
+                } else if (scrubber.isAtSealedEnd()) {
+                    reading.log.checkNoneMissing(scrubber.segment(), scrubber.nextOffset(), scrubber.endOffset());
+                }
+                isFinished |= scrubber.nextBytes() == 0;
+            } catch (final IOException e) {
+                // Not corruption (for example, no file descriptors). The next regular pass retries.
+                isFinished = true;
+            }
+            return 1;
+        }
     }
 }

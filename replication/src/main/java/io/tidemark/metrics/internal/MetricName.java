@@ -37,7 +37,7 @@ public enum MetricName {
     RETENTION_MS(GAUGE, "The broker's default retention by age that is in effect, or -1"),
     RETENTION_BYTES(GAUGE, "The broker's default retention by size, or -1"),
     LOG_TRUNCATIONS(COUNTER, "Log truncations"),
-    LOG_BYTES_SCRUBBED(COUNTER, "Bytes of closed segments verified"),
+    LOG_BYTES_SCRUBBED(COUNTER, "Bytes of segments verified"),
     COPY_OFFSETS(COUNTER, "Offsets copied by the replicas that are being added to this broker, sampled every second"),
     THROTTLE_WAIT_MS(GAUGE, "Time until the replication throttle allows more records, sampled every second"),
     LOG_CORRUPTIONS(COUNTER, "Times that a log was found corrupt, at most once each time it is opened"),

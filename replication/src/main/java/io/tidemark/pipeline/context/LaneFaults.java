@@ -59,7 +59,7 @@ public final class LaneFaults implements PartitionFaults {
         int times = partition.faults.countCorruptRead();
         if (Integer.bitCount(times) == 1) {
             LOG.error(
-                    "The log of {} is corrupt but stays online as the only in-sync replica: times={}; "
+                    "The log of {} is corrupt but stays online while no other replica can replace it: times={}; "
                             + "bring another replica back, or stop the broker and restore the log or run "
                             + "'tidemark log salvage' on its directory",
                     partition.log.partition(),
@@ -80,11 +80,15 @@ public final class LaneFaults implements PartitionFaults {
         }
     }
 
-    /** Fails a log that is known to be corrupt, unless it is the only in-sync replica, and returns whether it did. */
+    /**
+     * Fails a log that is known to be corrupt, and returns whether it did. It spares the only in-sync replica, and a
+     * replica without a role, which may become that one.
+     */
     private boolean failIfReplaceable(LanePartition partition) {
         CorruptLogException cause = partition.faults.corruption();
         PartitionState state = partition.progress.state();
         if (cause == null
+                || partition.progress.role() == PartitionRole.NONE
                 || (partition.progress.role() == PartitionRole.LEADER
                         && (state == null || state.isr().size() <= 1))) {
             return false;

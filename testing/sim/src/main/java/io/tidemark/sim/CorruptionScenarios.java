@@ -176,7 +176,7 @@ final class CorruptionScenarios {
         scenario.awaitInSync(follower, true);
     }
 
-    /** Commits until the replica has a sealed segment, because only those are scrubbed. */
+    /** Commits until the replica has a sealed segment. */
     static void closeSegment(Scenario scenario, SimBroker replica) {
         while (LogProbe.segments(log(scenario, replica), 0).segmentCount() < 2) {
             scenario.appendAtLeader(100);
