@@ -308,6 +308,14 @@ class LogVerifyCommandTest {
     }
 
     @Test
+    void shouldNotLoadABatchWhoseLengthIsCorrupt() throws IOException {
+        assertFound(segment(-1, ".log"), "invalid batch header: batch checksum mismatch", file -> {
+            change(9, 0x30).to(file);
+            Files.write(file, Arrays.copyOf(Files.readAllBytes(file), 4 << 20));
+        });
+    }
+
+    @Test
     void shouldContinueAfterACorruptBatch() throws IOException {
         change(80, 1, 2, 3).to(data.resolve(segment(0, ".log")));
         flip(100).to(data.resolve(segment(2, ".log")));

@@ -1,11 +1,12 @@
 package io.tidemark.tools.verify;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.function.LongFunction;
+import java.util.zip.CRC32C;
 
 /** Reads ranges of a file through a buffer that reads ahead. */
 final class FileWindow implements AutoCloseable {
@@ -13,15 +14,14 @@ final class FileWindow implements AutoCloseable {
     private static final ByteBuffer ZEROS = ByteBuffer.allocate(SIZE);
 
     private final FileChannel channel;
-    private final LongFunction<IOException> shortRead;
+    private final Path file;
 
     private ByteBuffer window = ByteBuffer.allocate(SIZE).limit(0);
     private long windowPosition;
 
-    /** Opens a file. {@code shortRead} creates the exception for a read, at a position, that passes the end. */
-    FileWindow(Path file, LongFunction<IOException> shortRead) throws IOException {
+    FileWindow(Path file) throws IOException {
         this.channel = FileChannel.open(file, StandardOpenOption.READ);
-        this.shortRead = shortRead;
+        this.file = file;
     }
 
     long fileSize() throws IOException {
@@ -43,7 +43,8 @@ final class FileWindow implements AutoCloseable {
             }
             window.flip();
             if (window.limit() < count) {
-                throw shortRead.apply(from);
+                throw new EOFException("the file became shorter while it was read: file=" + file + ", position=" + from
+                        + "; read it while no broker uses the directory");
             }
         }
         int start = (int) (from - windowPosition);
@@ -59,6 +60,15 @@ final class FileWindow implements AutoCloseable {
             }
         }
         return true;
+    }
+
+    /** Returns the CRC32C of the same range, without holding it in memory. */
+    int checksum(long from, long to) throws IOException {
+        CRC32C crc = new CRC32C();
+        for (long at = from; at < to; at += SIZE) {
+            crc.update(view(at, (int) Math.min(SIZE, to - at)));
+        }
+        return (int) crc.getValue();
     }
 
     @Override

@@ -158,21 +158,23 @@ final class PartitionCheck {
         List<Consumer<LoggedBatch>> checks = new ArrayList<>();
         List<End> ends = new ArrayList<>();
         addIndexChecks(file, base, checks, ends);
-        try (SegmentCheck reader = new SegmentCheck(file, liveSize(file), records)) {
+        try (SegmentReader reader = new SegmentReader(file, Long.MAX_VALUE, liveSize(file))) {
             readBatches(file, base, nextBase, reader, checks);
-            if (reader.problem() != null) {
-                checkTail(file, isLast, reader);
+            if (reader.tailSize() > 0) {
+                checkZeroTail(file, isLast, reader);
             }
-            if (reader.problem() == null || reader.isZeroFromHere()) {
-                for (End end : ends) {
-                    end.run();
-                }
-            }
+        } catch (InvalidLogException corrupt) {
+            String kind = stop.mayBeTornAt(endOffset) ? "torn tail: " : "corruption: ";
+            reportCorrupt(corrupt, kind + "invalid batch header: " + corrupt.what() + ", offset=" + endOffset);
+            return;
+        }
+        for (End end : ends) {
+            end.run();
         }
     }
 
     private void readBatches(
-            Path file, long base, long nextBase, SegmentCheck reader, List<Consumer<LoggedBatch>> checks)
+            Path file, long base, long nextBase, SegmentReader reader, List<Consumer<LoggedBatch>> checks)
             throws IOException {
         for (LoggedBatch batch = next(reader); batch != null; batch = next(reader)) {
             if (batch.baseOffset() >= nextBase && !stop.isClean()) {
@@ -195,15 +197,22 @@ final class PartitionCheck {
         }
     }
 
-    private @Nullable LoggedBatch next(SegmentCheck reader) throws IOException {
-        return reader.next(corrupt -> {
-            isWhole = false;
-            report(
-                    corrupt.file(),
-                    corrupt.position(),
-                    corrupt.what(),
-                    stop.mayBeTornAt(endOffset) ? tornAdvice() : Finding.FETCH);
-        });
+    private @Nullable LoggedBatch next(SegmentReader reader) throws IOException {
+        LoggedBatch batch = reader.nextUnchecked();
+        try {
+            if (batch != null) {
+                batch.check();
+                records.check(batch);
+            }
+        } catch (InvalidLogException corrupt) {
+            reportCorrupt(corrupt, corrupt.what());
+        }
+        return batch;
+    }
+
+    private void reportCorrupt(InvalidLogException corrupt, String what) {
+        isWhole = false;
+        report(corrupt.file(), corrupt.position(), what, stop.mayBeTornAt(endOffset) ? tornAdvice() : Finding.FETCH);
     }
 
     private static String tornAdvice() {
@@ -231,17 +240,8 @@ final class PartitionCheck {
         }
     }
 
-    /** Checks the bytes after the last batch. */
-    private void checkTail(Path file, boolean isLast, SegmentCheck reader) throws IOException {
-        if (!reader.isZeroFromHere()) {
-            isWhole = false;
-            boolean mayBeTorn = stop.mayBeTornAt(endOffset);
-            report(
-                    file,
-                    reader.position(),
-                    (mayBeTorn ? "torn tail: " : "corruption: ") + reader.problem() + ", offset=" + endOffset,
-                    mayBeTorn ? tornAdvice() : Finding.FETCH);
-        } else if (stop.isClean() || (!isLast && endOffset < stop.flushedOffset())) {
+    private void checkZeroTail(Path file, boolean isLast, SegmentReader reader) {
+        if (stop.isClean() || (!isLast && endOffset < stop.flushedOffset())) {
             report(
                     file,
                     reader.position(),

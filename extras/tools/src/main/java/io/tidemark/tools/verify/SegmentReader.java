@@ -1,6 +1,5 @@
 package io.tidemark.tools.verify;
 
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -8,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the batches of a segment in order. Trailing zeros are preallocated space, not corruption. */
 public final class SegmentReader implements AutoCloseable {
+    private static final int TRUSTED_BYTES_MAX = 2 << 20;
+
     private final Path file;
     private final long endOffset;
     private final FileWindow window;
@@ -22,17 +23,29 @@ public final class SegmentReader implements AutoCloseable {
      *     truncated and are skipped
      */
     public SegmentReader(Path file, long endOffset) throws IOException {
+        this(file, endOffset, Long.MAX_VALUE);
+    }
+
+    /** Reads at most {@code limit} bytes. */
+    SegmentReader(Path file, long endOffset, long limit) throws IOException {
         this.file = file;
         this.endOffset = endOffset;
-        this.window = new FileWindow(
-                file,
-                from -> new EOFException("the file became shorter while it was read: file=" + file + ", position="
-                        + from + "; read it while no broker uses the directory"));
-        this.fileSize = window.fileSize();
+        this.window = new FileWindow(file);
+        this.fileSize = Math.min(limit, window.fileSize());
     }
 
     /** Returns the next batch after validating its checksum and counts, or null at the end. */
     public @Nullable LoggedBatch next() throws IOException {
+        LoggedBatch batch = nextUnchecked();
+        if (batch != null) {
+            batch.check();
+        }
+        return batch;
+    }
+
+    /** Throws only if the end of the batch is unknown, so that a caller can continue after a corrupt one. */
+    @Nullable
+    LoggedBatch nextUnchecked() throws IOException {
         if (position == fileSize) {
             return null;
         }
@@ -57,12 +70,21 @@ public final class SegmentReader implements AutoCloseable {
             tailSize = fileSize - position;
             return null;
         }
+        int checksum = header.getInt(header.position() + 17);
+        // A corrupt length must not exhaust the heap.
+        if (size > TRUSTED_BYTES_MAX && window.checksum(position + 21, position + size) != checksum) {
+            throw new InvalidLogException(
+                    "batch checksum mismatch: baseOffset=" + baseOffset + ", size=" + size, file, position);
+        }
         byte[] bytes = new byte[(int) size];
         window.view(position, (int) size).get(bytes);
         LoggedBatch batch = new LoggedBatch(file, position, bytes);
-        batch.check();
         position += size;
         return batch;
+    }
+
+    long position() {
+        return position;
     }
 
     /** Returns the preallocated or stale bytes after the last batch. Valid once {@link #next} has returned null. */
