@@ -115,7 +115,7 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
     private long nowNs;
 
     Lane(LaneContext context, LaneRing ring, Transport transport, SyncAgent sync, Executor loaders) {
-        faults = new LaneFaults(context.conductor(), context.counters());
+        faults = new LaneFaults(context);
         fullLogs = new FullLogs(faults);
         this.context = context;
         this.ring = ring;

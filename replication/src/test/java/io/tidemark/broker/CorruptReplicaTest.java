@@ -192,11 +192,12 @@ final class CorruptReplicaTest {
         corrupt(2, RECORDS - 2, Change.PAYLOAD);
         cluster.start(2);
         Cluster.await("the corruption is counted", () -> counter(2, "log.corruptions") > 0);
-        try (Client client = Client.connect(cluster.addresses())) {
+        try (Client client = Client.connect(cluster.addresses());
+                Consumer consumer = client.consumer()) {
             client.admin().electUnclean("t");
+            consumer.assign("t", 0);
+            Cluster.await("it serves", () -> !pollWhileRepairable(consumer).isEmpty());
         }
-
-        readFrom(RECORDS - 1, Client.connect(cluster.addresses()));
         assertEquals(List.of(), quarantined(2));
     }
 

@@ -2,6 +2,7 @@ package io.tidemark.pipeline.context;
 
 import io.tidemark.fetch.PartitionFaults;
 import io.tidemark.fetch.ServedPartition;
+import io.tidemark.image.ClusterImage;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageException;
 import io.tidemark.partition.InvariantException;
@@ -13,6 +14,7 @@ import io.tidemark.pipeline.state.LanePartition;
 import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,14 +28,15 @@ public final class LaneFaults implements PartitionFaults {
     private final ArrayList<Throwable> causes = new ArrayList<>();
 
     private final ConductorProxy conductor;
-
+    private final Supplier<ClusterImage> image;
     private final LaneCounters counters;
     private @Nullable RuntimeException serviceFailure;
     private long serviceFailures;
 
-    public LaneFaults(ConductorProxy conductor, LaneCounters counters) {
-        this.conductor = conductor;
-        this.counters = counters;
+    public LaneFaults(LaneContext context) {
+        conductor = context.conductor();
+        image = context.image();
+        counters = context.counters();
     }
 
     @Override
@@ -82,19 +85,24 @@ public final class LaneFaults implements PartitionFaults {
 
     /**
      * Fails a log that is known to be corrupt, and returns whether it did. It spares the only in-sync replica, and a
-     * replica without a role, which may become that one.
+     * replica without a running leader, which may become that one.
      */
     private boolean failIfReplaceable(LanePartition partition) {
         CorruptLogException cause = partition.faults.corruption();
         PartitionState state = partition.progress.state();
-        if (cause == null
-                || partition.progress.role() == PartitionRole.NONE
-                || (partition.progress.role() == PartitionRole.LEADER
-                        && (state == null || state.isr().size() <= 1))) {
+        if (cause == null || state == null || !isReplaceable(partition.progress.role(), state)) {
             return false;
         }
         fail(partition, cause);
         return true;
+    }
+
+    private boolean isReplaceable(PartitionRole role, PartitionState state) {
+        return switch (role) {
+            case NONE -> false;
+            case LEADER -> state.isr().size() > 1;
+            case FOLLOWER -> image.get().brokers().containsKey(state.leader().broker());
+        };
     }
 
     @Override
