@@ -192,12 +192,12 @@ final class CorruptReplicaTest {
         corrupt(2, RECORDS - 2, Change.PAYLOAD);
         cluster.start(2);
         Cluster.await("the corruption is counted", () -> counter(2, "log.corruptions") > 0);
-        try (Client client = Client.connect(cluster.addresses());
-                Consumer consumer = client.consumer()) {
+        try (Client client = Client.connect(cluster.addresses())) {
             client.admin().electUnclean("t");
-            consumer.assign("t", 0);
-            Cluster.await("it serves", () -> !pollWhileRepairable(consumer).isEmpty());
         }
+
+        Cluster.await("it leads", () -> cluster.state("t", 0).leader().broker() == 2);
+        assertEquals(1, counter(2, "log.corruptions"));
         assertEquals(List.of(), quarantined(2));
     }
 

@@ -55,7 +55,7 @@ public final class LaneFaults implements PartitionFaults {
         if (partition.faults.noteCorruption(cause)) {
             LaneCounters.add(counters.logCorruptions(), 1);
         }
-        if (failIfReplaceable(partition)) {
+        if (partition.append.hasFailed() || failIfReplaceable(partition)) {
             return true;
         }
         // Log only when the count doubles, because readers may retry rapidly.
