@@ -2,12 +2,16 @@ package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.watchdog.MemoryDisk;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -31,28 +35,29 @@ class OvertakenCopyTest {
         return Log.openShared(root.resolve(name), LogConfig.defaults(), STORE);
     }
 
-    /** Returns the segment of a copy that has zeros in the place of some records. */
-    private byte[] copyWithout(int fromOffset, int nextOffset) throws Exception {
+    /** Returns the segment of a copy that has zeros in the place of some records, and from its end on. */
+    private byte[] copyWithout(int fromOffset, int nextOffset, int endOffset) throws Exception {
         try (Log log = open("data")) {
             for (int i = 0; i < RECORDS; i++) {
                 log.append(new byte[186]);
             }
             log.flush();
             assertEquals(RECORDS * BATCH_BYTES, log.sizeBytes());
-            Shell.run(root, "mkdir copy; cp -a data/log-0 copy");
+            Shell.run(root, "mkdir copy; cp -a data/log-0 data/*.properties copy");
         }
         final Path file = root.resolve("copy").resolve(SEGMENT);
         final byte[] content = Files.readAllBytes(file);
         Arrays.fill(content, fromOffset * BATCH_BYTES, nextOffset * BATCH_BYTES, (byte) 0);
+        Arrays.fill(content, endOffset * BATCH_BYTES, content.length, (byte) 0);
         Files.write(file, content);
         return content;
     }
 
     // An even offset starts at a sector.
     @ParameterizedTest
-    @CsvSource({"15, 32", "16, 32", "15, 1024", "16, 1024"})
-    void shouldOpenAndKeepTheBatchesBehindTheHole(int fromOffset, int nextOffset) throws Exception {
-        final byte[] copied = copyWithout(fromOffset, nextOffset);
+    @CsvSource({"15, 32, 2000", "16, 32, 1900", "15, 1024, 2000", "16, 1024, 1900"})
+    void shouldOpenAndKeepTheBatchesBehindTheHole(int fromOffset, int nextOffset, int endOffset) throws Exception {
+        final byte[] copied = copyWithout(fromOffset, nextOffset, endOffset);
         final Path kept = root.resolve("copy").resolve(SEGMENT + ".damaged");
         try (Warnings warnings = new Warnings();
                 Log log = open("copy")) {
@@ -60,14 +65,41 @@ class OvertakenCopyTest {
             assertEquals(RECORDS - fromOffset, log.recoveryReport().lostOffsets());
             assertEquals(1, warnings.count("intact batches", kept.toString()));
         }
-        final byte[] cut = Arrays.copyOfRange(copied, fromOffset * BATCH_BYTES, RECORDS * BATCH_BYTES);
-        assertArrayEquals(cut, Arrays.copyOf(Files.readAllBytes(kept), cut.length));
+        final byte[] cut = Arrays.copyOfRange(copied, fromOffset * BATCH_BYTES, endOffset * BATCH_BYTES);
+        assertArrayEquals(cut, Files.readAllBytes(kept));
+    }
+
+    @Test
+    void shouldRejectZeroedSectorsInACopyThatHasItsEnd() throws Exception {
+        copyWithout(16, 1024, RECORDS);
+        assertThrows(CorruptLogException.class, () -> open("copy"));
+        assertEquals(1008, Log.salvage(root.resolve("copy")).lostOffsets());
+    }
+
+    @Test
+    void shouldKeepTheBatchesIfTheBoundsFileWasCopiedFirst() throws Exception {
+        copyWithout(15, 1024, RECORDS);
+        LowerBounds.read(new SystemFileSystem(), root.resolve("copy/log-0")).lower(LowerBounds.Bound.FLUSHED_OFFSET, 1);
+        open("copy").close();
+        assertTrue(Files.size(root.resolve("copy").resolve(SEGMENT + ".damaged")) >= 1985 * BATCH_BYTES);
+    }
+
+    // A reclaim can then take the missing records from the archive.
+    @Test
+    void shouldCountAMissingEndWithoutWritingASegment() throws Exception {
+        copyWithout(0, 0, 1900);
+        final SalvageReport report = Log.salvage(root.resolve("copy"));
+        assertEquals(100, report.lostOffsets());
+        assertEquals(List.of(), report.originals());
+        try (Log log = open("copy")) {
+            assertEquals(1900, log.logEndOffset());
+        }
     }
 
     // Like rsync, this replaces each file that differs, and leaves the topic id alone.
     @Test
     void shouldOpenACopyThatWasSyncedBackOverItsLog() throws Exception {
-        copyWithout(1900, RECORDS);
+        copyWithout(0, 0, 1900);
         Shell.run(root, """
                 cd data/log-0
                 for file in *; do

@@ -316,6 +316,25 @@ class LogVerifyCommandTest {
     }
 
     @Test
+    void shouldCheckALogThatWasRenamed() throws IOException {
+        try (Log log = Log.open(root.resolve("own"))) {
+            log.append(new byte[100]);
+        }
+        Path renamed = Files.move(root.resolve("own/log-0"), root.resolve("log-0.old"));
+        assertSilent(renamed);
+        Files.write(renamed.resolve("00000000000000000000.log"), new byte[170]);
+        assertTrue(verify(renamed).out().contains("expectedEnd=1"));
+    }
+
+    @Test
+    void shouldLetSalvageCountTheMissingFirstSegmentOfAReplica() throws IOException {
+        Files.delete(data.resolve(segment(0, ".log")));
+        long firstBase = Long.parseLong(segment(0, "").replace("orders-0/", ""));
+        assertEquals(1, verify(data).exitCode());
+        assertEquals(firstBase, Log.salvage(orders).lostOffsets());
+    }
+
+    @Test
     void shouldContinueAfterACorruptBatch() throws IOException {
         change(80, 1, 2, 3).to(data.resolve(segment(0, ".log")));
         flip(100).to(data.resolve(segment(2, ".log")));
@@ -401,7 +420,7 @@ class LogVerifyCommandTest {
         assertFound("tidemark.recovery-points", "checkpoint is corrupt", replace("orders 0 120", "orders 0 9"));
         assertFound(
                 "orders-0",
-                "highWatermark=121",
+                "expectedEnd=121",
                 beside("replication-offset-checkpoint", replace("orders 0 100", "orders 0 121")));
         assertFound("replication-offset-checkpoint", "checkpoint is corrupt", replace("orders 0", "orders x"));
         assertFound(

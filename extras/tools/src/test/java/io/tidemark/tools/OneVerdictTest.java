@@ -59,10 +59,10 @@ class OneVerdictTest {
     }
 
     /** A flushed batch with one record. */
-    private record Batch(Path file, int position, byte[] bytes) {
-        boolean isIn(byte[] content, int at) {
-            return at + bytes.length <= content.length
-                    && Arrays.equals(content, at, at + bytes.length, bytes, 0, bytes.length);
+    private record Batch(Path file, int position, String bytes) {
+        boolean isIn(byte[] content) {
+            return position + bytes.length() <= content.length
+                    && bytes.equals(new String(content, position, bytes.length(), StandardCharsets.ISO_8859_1));
         }
     }
 
@@ -82,7 +82,7 @@ class OneVerdictTest {
             long seed = seeds.nextLong();
             // A copy would be in another state, so each check gets the same log written again.
             checkOpen(damaged(state, seed));
-            checkSalvage(damaged(state, seed));
+            checkSalvage(damaged(state, seed), state);
         }
     }
 
@@ -120,8 +120,7 @@ class OneVerdictTest {
         }
         int at = 0;
         for (int offset : intact) {
-            String batch = new String(batches.get(offset).bytes(), StandardCharsets.ISO_8859_1);
-            at = kept.indexOf(batch, at);
+            at = kept.indexOf(batches.get(offset).bytes(), at);
             assertTrue(at >= 0, what + ", the open destroyed offset " + offset);
         }
     }
@@ -138,7 +137,7 @@ class OneVerdictTest {
         }
     }
 
-    private void checkSalvage(Path data) throws IOException {
+    private void checkSalvage(Path data, State state) throws IOException {
         Map<Path, byte[]> before = segmentsIn(data);
         SalvageReport preview = Log.verify(data);
         SalvageReport report = Log.salvage(data);
@@ -149,7 +148,8 @@ class OneVerdictTest {
             assertArrayEquals(segment.getValue(), Arrays.copyOf(kept, segment.getValue().length), what);
         }
         try (Log log = Log.openShared(data, CONFIG, STORE)) {
-            assertEquals(values.size(), log.logEndOffset(), what);
+            // Only a copy that ends like a running log may use offsets again.
+            assertTrue(log.logEndOffset() == values.size() || state.name().startsWith("COPY"), what);
             Set<Integer> read = readAll(log);
             assertTrue(read.containsAll(intact), what + report);
             assertEquals(values.size() - read.size(), report.lostOffsets(), what + report);
@@ -179,9 +179,10 @@ class OneVerdictTest {
         segmentsIn(data).forEach((file, content) -> {
             ByteBuffer bytes = ByteBuffer.wrap(content);
             while (bytes.remaining() > 12 && bytes.getInt(bytes.position() + 8) > 0) {
-                byte[] batch = new byte[12 + bytes.getInt(bytes.position() + 8)];
-                batches.add(new Batch(file, bytes.position(), batch));
-                bytes.get(batch);
+                int at = bytes.position();
+                int size = 12 + bytes.getInt(at + 8);
+                batches.add(new Batch(file, at, new String(content, at, size, StandardCharsets.ISO_8859_1)));
+                bytes.position(at + size);
             }
         });
         what = "round " + seed + ", records=" + values.size();
@@ -192,7 +193,7 @@ class OneVerdictTest {
         intact.clear();
         for (int offset = 0; offset < values.size(); offset++) {
             Batch batch = batches.get(offset);
-            if (batch.isIn(left.getOrDefault(batch.file(), new byte[0]), batch.position())) {
+            if (batch.isIn(left.getOrDefault(batch.file(), new byte[0]))) {
                 intact.add(offset);
             }
         }
@@ -206,7 +207,7 @@ class OneVerdictTest {
             case 1 -> batch.position();
             case 2 -> batch.position() / 512 * 512;
             case 3 -> batch.position() + random.nextInt(21);
-            default -> batch.position() + random.nextInt(batch.bytes().length);
+            default -> batch.position() + random.nextInt(batch.bytes().length());
         };
         String kind = List.of("bit", "bit", "zeros", "zeros", "zeros", "noise", "cut", "delete")
                 .get(random.nextInt(8));

@@ -46,6 +46,7 @@ public final class LogSalvage {
     private final List<Path> badMarkers = new ArrayList<>();
 
     private boolean areGapsLegal;
+    private long flushedEnd;
 
     /** The rebuilt markers are keyed by the start of their corrupt bytes. Only the check knows their transactions. */
     private record Rewrite(SegmentWalk.Place place, long size, boolean keepsOriginal, Map<Long, Frame> rebuilt) {}
@@ -63,6 +64,7 @@ public final class LogSalvage {
         this.logDir = logDir;
         this.fileSystem = logDir.fileSystem();
         this.evidence = evidence;
+        this.flushedEnd = evidence.flushedOffset();
         this.findings = findings;
         this.transactions = new TransactionCheck(evidence.logStart());
         this.markerRepair = new MarkerRepair(transactions);
@@ -71,6 +73,11 @@ public final class LogSalvage {
 
     public LogEvidence evidence() {
         return evidence;
+    }
+
+    /** Returns the flushed offset of the salvaged log, after {@link #check}. Only that of a live copy can fall. */
+    public long flushedEnd() {
+        return flushedEnd;
     }
 
     /** Adds the problems of the segments to the findings, and returns whether there is anything to repair. */
@@ -90,7 +97,8 @@ public final class LogSalvage {
                     evidence.flushedOffset(),
                     epoch,
                     isLast ? -1 : firstEpoch(fileOf(bases.get(i + 1))),
-                    evidence.lastStop() == LastStop.PROCESS_ENDED));
+                    evidence.lastStop() == LastStop.PROCESS_ENDED,
+                    isLast && evidence.isLiveCopy()));
         }
         lostMarkers.resolve(transactions);
         if (findings.losses() > losses && fileSystem.exists(LogFile.CLEANER.in(logDir.directory()))) {
@@ -170,6 +178,13 @@ public final class LogSalvage {
             }
             if (check.isChanged()) {
                 rewrites.add(new Rewrite(place, size, check.hasCorruptBytes() || tornAt >= 0, rebuilt));
+            }
+            final long end = Math.max(walk.endOffset(), evidence.logStart());
+            if (place.mayEndEarly() && end < flushedEnd) {
+                // Lost batches would keep a reclaim from taking these records from the archive.
+                findings.problem(evidence.describeLack(logDir.directory(), end));
+                findings.lost(log, end, flushedEnd);
+                flushedEnd = end;
             }
             findings.checkedSegment(file.size());
             return walk.epoch();

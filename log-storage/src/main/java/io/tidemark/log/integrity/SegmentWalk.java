@@ -53,6 +53,7 @@ final class SegmentWalk {
      * @param epochBefore that of the batch before it
      * @param epochAfter that of the batch after it, or -1
      * @param wasKilled whether the last append may be unfinished while everything before it is complete
+     * @param mayEndEarly whether the log may end below the flushed offset, as the copy of a running log does
      */
     record Place(
             Path file,
@@ -61,7 +62,8 @@ final class SegmentWalk {
             long flushedOffset,
             int epochBefore,
             int epochAfter,
-            boolean wasKilled) {
+            boolean wasKilled,
+            boolean mayEndEarly) {
         boolean isLast() {
             return nextBase == Long.MAX_VALUE;
         }
@@ -102,6 +104,11 @@ final class SegmentWalk {
         return epoch;
     }
 
+    /** Returns the offset after the last batch that was kept. */
+    long endOffset() {
+        return expected;
+    }
+
     /** Returns where an unflushed tail begins that recovery cuts by itself, or -1. */
     long tornAt() {
         return tornAt;
@@ -132,11 +139,11 @@ final class SegmentWalk {
             position = batch.end();
             batch = next;
         }
-        if (position < size) {
+        if (position < size && !(place.mayEndEarly() && search.dataEnd(position) == position)) {
             skip(position, size);
         }
         final long end = place.isLast() ? place.flushedOffset() : place.nextBase();
-        if (expected < end && (isBroken || place.isLast() || !gaps.mayFollowSegment())) {
+        if (expected < end && !place.mayEndEarly() && (isBroken || place.isLast() || !gaps.mayFollowSegment())) {
             sink.lose(expected, end, epoch);
         }
     }

@@ -201,6 +201,23 @@ public final class BatchSearch {
         return at(position) != null || after(position, dataEnd(position), offset, Long.MAX_VALUE) != null;
     }
 
+    /** Returns the last of those batches, if there is one. */
+    @Nullable
+    Frame lastBatchFrom(long position, long offset) throws IOException {
+        final long dataEnd = dataEnd(position);
+        Frame last = null;
+        for (long at = position; at < dataEnd; ) {
+            final Frame here = at(at);
+            final Frame batch = here != null ? here : after(at, dataEnd, offset, Long.MAX_VALUE);
+            if (batch == null) {
+                break;
+            }
+            last = batch;
+            at = batch.end();
+        }
+        return last;
+    }
+
     /** Returns the position behind the last byte from {@code from} on that is not zero. */
     public long dataEnd(long from) throws IOException {
         return window.dataEnd(from, Long.MAX_VALUE, Long.MAX_VALUE);

@@ -1,6 +1,6 @@
 package io.tidemark.log.recovery;
 
-import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.DiskFullException;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
@@ -27,11 +27,12 @@ final class CutBytes {
     private CutBytes() {}
 
     /** Copies the data behind the valid part of the first segment, and that of the others. Warns if there is any. */
-    static void keep(SegmentDirectory logDir, List<FoundSegment> segments, long endOffset, long flushedOffset)
+    static void keep(SegmentDirectory logDir, List<FoundSegment> segments, long endOffset, LogEvidence evidence)
             throws IOException {
         final FoundSegment first = segments.get(0);
         final int position = first.validSize;
-        final boolean isFlushed = endOffset < flushedOffset;
+        // The bounds file of a live copy may be older than its flushed records.
+        final boolean mayBeFlushed = evidence.isLiveCopy();
         final FileSystem fileSystem = logDir.fileSystem();
         final long[] ends = new long[segments.size()];
         long total = -position;
@@ -40,11 +41,13 @@ final class CutBytes {
             try (FileHandle file = fileSystem.open(segments.get(i).path, OpenMode.READ)) {
                 final BatchSearch search = new BatchSearch(file, segments.get(i).size);
                 final int from = i == 0 ? position : 0;
-                ends[i] = isFlushed ? search.dataEnd(from) : search.tornEnd(from);
-                if (isFlushed && ends[i] > from && search.hasBatchFrom(from, endOffset)) {
+                ends[i] = mayBeFlushed ? search.dataEnd(from) : search.tornEnd(from);
+                final BatchSearch.Frame last =
+                        mayBeFlushed && ends[i] > from ? search.lastBatchFrom(from, endOffset) : null;
+                if (last != null) {
                     hasRecords = true;
-                    // A batch ends with a few zeros.
-                    ends[i] = Math.min(segments.get(i).size, ends[i] + BatchDescriptor.HEADER_LENGTH);
+                    // A batch can end with zeros.
+                    ends[i] = Math.max(ends[i], last.end());
                 }
                 total += ends[i];
             }
@@ -66,8 +69,11 @@ final class CutBytes {
             fileSystem.syncDirectory(logDir.directory());
         } catch (final NoSpaceException e) {
             fileSystem.delete(path);
-            if (hasRecords) {
-                throw e;
+            if (hasRecords && endOffset < evidence.flushedOffset()) {
+                throw new DiskFullException(
+                        "no space to keep the intact batches behind a hole in the copy: file=" + first.path
+                                + ", neededBytes=" + total + "; free that space, or repeat the copy",
+                        e);
             }
             outcome = "the disk is too full to keep the bytes";
         }

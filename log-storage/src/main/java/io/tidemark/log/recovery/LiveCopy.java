@@ -6,6 +6,7 @@ import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.SegmentVersions;
 import io.tidemark.log.checkpoint.SegmentVersions.Version;
 import io.tidemark.log.checkpoint.SegmentsHash;
+import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
@@ -20,6 +21,7 @@ import java.util.List;
  * otherwise have the latest record of each key. Changes no file.
  */
 final class LiveCopy {
+    private static final int SECTOR_BYTES = 512;
 
     private final SegmentDirectory logDir;
     private final FileSystem fileSystem;
@@ -65,10 +67,23 @@ final class LiveCopy {
                 && (endOf(segment) >= 0 || (endOffset != nextBase && !search.hasZeroTailAfter(position)))) {
             return false;
         }
-        // A tool that overtakes the writer reads zeros from the start of a batch on, and may then fall behind again.
-        // A segment gets its space with its first batch, so zeros in the place of that batch are damage.
-        final boolean wasOvertaken = position > 0 && search.isUnfinishedAppend(position, endOffset);
-        return endOffset >= flushedOffset || wasOvertaken || !search.hasBatchFrom(position, endOffset);
+        final BatchSearch.Frame last = endOffset >= flushedOffset ? null : search.lastBatchFrom(position, endOffset);
+        if (last == null) {
+            return true;
+        }
+        final boolean wentOn = nextBase != Long.MAX_VALUE || last.baseOffset() + last.offsets() < flushedOffset;
+        return isUnwritten(search, position, endOffset, wentOn);
+    }
+
+    /**
+     * Whether the copying tool read a batch before the writer had finished it, and then fell behind the writer. A bad
+     * sector leaves such zeros too. So if a sector begins with them, the copy must also show that the writer went on.
+     */
+    private static boolean isUnwritten(BatchSearch search, long position, long offset, boolean wentOn)
+            throws IOException {
+        final long lengthEnd = position + BatchDescriptor.LENGTH_OVERHEAD;
+        final boolean beginsSector = lengthEnd % SECTOR_BYTES <= BatchDescriptor.LENGTH_OVERHEAD + 1;
+        return search.isUnfinishedAppend(position, offset) && (!beginsSector || wentOn);
     }
 
     /** Throws if records are missing between a complete segment and the next one. */

@@ -7,6 +7,7 @@ import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,13 @@ public record LogEvidence(
     /** Whether the files have all that the log wrote to them, with or without an fsync. */
     boolean wasOnlyKilled() {
         return lastStop == LastStop.PROCESS_ENDED && !hasFailed && !isImported && !mayBeReplaced && !isLiveCopy();
+    }
+
+    /** Describes a live copy that ends below the flushed offset. */
+    public String describeLack(Path directory, long endOffset) {
+        return "the log is a copy of a running log, and lacks records that the original flushed during the copy:"
+                + " directory=" + directory + ", fromOffset=" + endOffset + ", nextOffset=" + flushedOffset
+                + "; the copy continues at fromOffset. Log.backup makes a copy of one moment";
     }
 
     /** Whether flushed records between the log start and a first segment with this base offset are missing. */

@@ -115,7 +115,7 @@ public final class LogRecovery {
     public void keepCutBytes() throws IOException {
         if (scan != null) {
             files.deleteLeftOvers();
-            CutBytes.keep(logDir, found.subList(lastScanned, found.size()), endOffset, evidence.flushedOffset());
+            CutBytes.keep(logDir, found.subList(lastScanned, found.size()), endOffset, evidence);
         }
     }
 

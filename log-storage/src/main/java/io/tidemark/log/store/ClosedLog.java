@@ -209,10 +209,14 @@ abstract sealed class ClosedLog permits ClosedReplica, ClosedStandaloneLog {
                     store.cancelRepair(partition, segments.evidence().lastStop());
                     throw e;
                 }
-                MissingMarker.remove(fileSystem, logDir.directory());
+                endRepair(segments);
             }
             return isRepaired;
         }
+    }
+
+    void endRepair(LogSalvage segments) throws IOException {
+        MissingMarker.remove(fileSystem, logDir.directory());
     }
 
     private void checkSize(Findings findings) {

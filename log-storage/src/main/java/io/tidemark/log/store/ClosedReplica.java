@@ -8,6 +8,7 @@ import io.tidemark.log.integrity.ArchiveFill;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.integrity.LogSalvage;
 import io.tidemark.log.integrity.StoredOutcomes;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.origin.StaleFiles;
 import io.tidemark.log.recovery.LogEvidence;
@@ -31,17 +32,17 @@ final class ClosedReplica extends ClosedLog {
 
     @Override
     LogEvidence evidence() throws IOException {
-        return evidence(expectedBytes(), 0);
+        return evidence(expectedBytes(), 0, false);
     }
 
-    private LogEvidence evidence(long closedSizeBytes, long endOffsetMin) throws IOException {
+    private LogEvidence evidence(long closedSizeBytes, long endOffsetMin, boolean isStartRecorded) throws IOException {
         final long recoveryPoint = store.offsets().recoveryPoint(partition);
         return new LogEvidence(
                 store.lastStopOf(partition, logDir.directory()),
                 recoveryPoint,
                 Math.max(recoveryPoint, endOffsetMin),
                 store.offsets().logStart(partition),
-                false,
+                isStartRecorded,
                 closedSizeBytes,
                 isImported,
                 FailureMarker.exists(logDir),
@@ -71,8 +72,11 @@ final class ClosedReplica extends ClosedLog {
 
     @Override
     LogSalvage newSalvage(Findings findings, DeferredFileCleanup cleanup, ArchiveFill archive) throws IOException {
+        // The checkpoint of the start can lag, but not after a clean close.
+        final boolean hasShrunk = fileSystem.exists(LogFile.MISSING.in(logDir.directory()))
+                || StoreMetadata.sizeOf(fileSystem, logDir.directory()) < closedSizeBytes();
         // Consumers have seen the offsets below the high watermark, flushed or not.
-        final LogEvidence evidence = evidence(0, store.offsets().highWatermark(partition));
+        final LogEvidence evidence = evidence(0, store.offsets().highWatermark(partition), hasShrunk);
         final StoredOutcomes outcomes =
                 new StoredOutcomes(fileSystem, store.directory(), store.offsets()::highWatermark);
         return new LogSalvage(partition, logDir, evidence, findings, archive, outcomes);

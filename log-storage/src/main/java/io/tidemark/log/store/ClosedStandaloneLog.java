@@ -3,6 +3,7 @@ package io.tidemark.log.store;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.OnCorruption;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.MissingMarker;
@@ -150,7 +151,7 @@ final class ClosedStandaloneLog extends ClosedLog {
     void opened(OpenLog log, LogEvidence evidence, boolean isNew) throws IOException {
         final long start = log.view().startOffset();
         if (log.recoveryReport().lostOffsets() > 0 && origin.isLive()) {
-            Warnings.ofLog(lackAtEnd(log.view().endOffset(), evidence.flushedOffset()));
+            Warnings.ofLog(evidence.describeLack(logDir.directory(), log.view().endOffset()));
         }
         if (origin.isLive()) {
             bounds.forgetSegments();
@@ -182,12 +183,6 @@ final class ClosedStandaloneLog extends ClosedLog {
         if (!isNew && partition.equals(DirectoryLayout.STANDALONE)) {
             positions().mirror();
         }
-    }
-
-    private String lackAtEnd(long endOffset, long flushedOffset) {
-        return "the log is a copy of a running log, and lacks records that the original flushed during the copy:"
-                + " directory=" + logDir.directory() + ", fromOffset=" + endOffset + ", nextOffset=" + flushedOffset
-                + "; an open continues at fromOffset, and a salvage at nextOffset. Log.backup makes a copy of one moment";
     }
 
     /**
@@ -229,15 +224,7 @@ final class ClosedStandaloneLog extends ClosedLog {
     boolean salvage(Repair repair, Findings findings, DeferredFileCleanup cleanup, @Nullable ObjectStore remote)
             throws IOException {
         final boolean isRepaired = super.salvage(repair, findings, cleanup, remote);
-        if (isRepaired && origin.isLive()) {
-            // Only now, so that the copy still opens if the repair finds no space.
-            final long start = Math.max(logStart(), firstBase() == Long.MAX_VALUE ? 0 : firstBase());
-            final long end = evidence(0).flushedOffset();
-            bounds.forgetSegments();
-            bounds.raiseDurably(Bound.LOG_START, start);
-            resetCompactionOfCopy(end);
-            adopt(start, end);
-        }
+
         return (repair != Repair.HARMLESS && positions().salvage(repair, findings, logStart())) || isRepaired;
     }
 
@@ -254,10 +241,7 @@ final class ClosedStandaloneLog extends ClosedLog {
     private void checkCopy(LogEvidence evidence, Findings findings, DeferredFileCleanup cleanup) throws IOException {
         final long flushed = evidence.flushedOffset();
         try {
-            final long lacking = check(evidence, cleanup).lostOffsets();
-            if (lacking > 0) {
-                findings.harmless(lackAtEnd(flushed - lacking, flushed));
-            }
+            check(evidence, cleanup);
         } catch (final CorruptLogException e) {
             findings.problem(e.getMessage() + "; repeat the copy, or use Log.backup");
         }
@@ -266,7 +250,25 @@ final class ClosedStandaloneLog extends ClosedLog {
             findings.problem("the log is a copy of a running log, and lacks its first segments: directory="
                     + logDir.directory() + ", fromOffset=" + evidence.logStart() + ", nextOffset=" + firstBase
                     + "; unless the original deleted them during the copy, repeat the copy");
-            findings.lost(partition, evidence.logStart(), firstBase);
+            final RemoteFile remote = RemoteFile.read(fileSystem, logDir.directory());
+            final long from = Math.max(
+                    evidence.logStart(), remote == null ? 0 : remote.manifest().endOffset());
+            if (from < firstBase) {
+                findings.lost(partition, from, firstBase);
+            }
+        }
+    }
+
+    /** A live copy is adopted only now, so that it still opens if the repair finds no space. */
+    @Override
+    void endRepair(LogSalvage segments) throws IOException {
+        super.endRepair(segments);
+        if (origin.isLive()) {
+            final long start = Math.max(logStart(), firstBase() == Long.MAX_VALUE ? 0 : firstBase());
+            bounds.forgetSegments();
+            bounds.raiseDurably(Bound.LOG_START, start);
+            resetCompactionOfCopy(segments.flushedEnd());
+            adopt(start, segments.flushedEnd());
         }
     }
 

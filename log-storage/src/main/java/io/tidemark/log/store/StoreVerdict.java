@@ -4,6 +4,7 @@ import io.tidemark.log.OnCorruption;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.integrity.Findings;
@@ -32,9 +33,9 @@ public final class StoreVerdict {
      *
      * @param isClean whether it was closed, so that all derived files and no left-over files must exist
      * @param flushedOffset a crash cannot have torn the records below this
-     * @param highWatermark that of a replica's checkpoint, or else 0
+     * @param endOffsetMin an end that the log had reached and that no open checks, such as a high watermark
      */
-    public record LogState(boolean isClean, long flushedOffset, long logStart, long highWatermark) {
+    public record LogState(boolean isClean, long flushedOffset, long logStart, long endOffsetMin) {
         /** For a log whose small files cannot be read. */
         static final LogState UNKNOWN = new LogState(false, 0, 0, 0);
 
@@ -96,9 +97,25 @@ public final class StoreVerdict {
     public LogState checkLog(Path path) {
         final TopicPartition partition = LogDirectories.parse(String.valueOf(path.getFileName()));
         final StoreMetadata metadata = store;
-        return metadata == null || partition == null
-                ? LogState.UNKNOWN
-                : Objects.requireNonNullElse(attempt(path, () -> check(metadata, partition, path)), LogState.UNKNOWN);
+        return Objects.requireNonNullElse(
+                attempt(
+                        path,
+                        () -> metadata == null || partition == null ? stateOf(path) : check(metadata, partition, path)),
+                LogState.UNKNOWN);
+    }
+
+    /** For a log that cannot be opened where it is, such as one that was renamed to {@code orders-0.old}. */
+    private LogState stateOf(Path path) throws IOException {
+        final LowerBounds bounds = LowerBounds.read(fileSystem, path);
+        final boolean isClean =
+                bounds.isTied() ? bounds.get(Bound.CLOSED_BYTES) > 0 && hasIndexes(bounds) : wasCleanlyStopped();
+        final long flushed = bounds.get(Bound.FLUSHED_OFFSET);
+        return new LogState(isClean, flushed, bounds.get(Bound.LOG_START), flushed);
+    }
+
+    /** A backup has no home, and no indexes either. */
+    private static boolean hasIndexes(LowerBounds bounds) {
+        return !bounds.isTied() || bounds.get(Bound.HOME) != 0;
     }
 
     private LogState check(StoreMetadata metadata, TopicPartition partition, Path path) throws IOException {
@@ -118,11 +135,9 @@ public final class StoreVerdict {
         if (log instanceof ClosedStandaloneLog standalone) {
             attempt(metadata.directories().positionsOf(partition).path(), standalone.positions()::read);
         }
-        // A backup has no indexes.
-        final boolean isBackup =
-                log.origin.bounds().isTied() && log.origin.bounds().get(Bound.HOME) == 0;
+
         return new LogState(
-                evidence.lastStop() == LastStop.CLEAN && !isBackup,
+                evidence.lastStop() == LastStop.CLEAN && hasIndexes(log.origin.bounds()),
                 evidence.flushedOffset(),
                 evidence.logStart(),
                 log.origin.isForeign() ? 0 : metadata.offsets().highWatermark(partition));

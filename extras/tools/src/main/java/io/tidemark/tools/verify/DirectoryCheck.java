@@ -124,7 +124,7 @@ public final class DirectoryCheck {
     private PartitionCheck checkPartition(Path directory, LogState state) throws IOException {
         // An open ignores Kafka's marker, but it shows that the indexes are complete.
         boolean isClean = state.isClean() || Files.exists(directory.resolveSibling(".kafka_cleanshutdown"));
-        LogState stop = new LogState(isClean, state.flushedOffset(), state.logStart(), state.highWatermark());
+        LogState stop = new LogState(isClean, state.flushedOffset(), state.logStart(), state.endOffsetMin());
         PartitionCheck check = new PartitionCheck(directory, stop, gapsAllowed, records, findings);
         check.run(staleFiles.apply(directory));
         return check;

@@ -94,12 +94,12 @@ final class PartitionCheck {
 
     /** An open accepts these, but each shows that records are gone. */
     private void checkEnds() {
-        if (Math.max(stop.logStart(), stop.highWatermark()) > endOffset) {
+        if (Math.max(stop.logStart(), stop.endOffsetMin()) > endOffset) {
             report(
                     directory,
                     0,
-                    "a checkpoint is beyond the end of the log: logStartOffset=" + stop.logStart() + ", highWatermark="
-                            + stop.highWatermark() + ", logEndOffset=" + endOffset,
+                    "a checkpoint is beyond the end of the log: logStartOffset=" + stop.logStart() + ", expectedEnd="
+                            + stop.endOffsetMin() + ", logEndOffset=" + endOffset,
                     Finding.LOST);
         }
     }

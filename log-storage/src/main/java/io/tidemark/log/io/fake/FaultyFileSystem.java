@@ -460,12 +460,6 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
 
     /** Unknown, for the same reason. */
     @Override
-    public long bornMs(Path path) {
-        return 0;
-    }
-
-    /** Unknown, for the same reason. */
-    @Override
     public long inode(Path path) {
         return 0;
     }
