@@ -53,7 +53,7 @@ class LiveCopyTest {
     /** By offset: "key=value", or only the key for a tombstone. */
     private final List<String> appended = new ArrayList<>();
 
-    private Random random;
+    private final Random random = new Random(TestSeed.get());
     private LogConfig config;
     private Log log;
     private int opened;
@@ -73,7 +73,7 @@ class LiveCopyTest {
     }
 
     private void begin(CleanupPolicy policy) {
-        random = new Random(TestSeed.get());
+
         config = LogConfig.builder()
                 .cleanupPolicy(policy)
                 .segmentBytes(2048)
@@ -281,6 +281,13 @@ class LiveCopyTest {
         assertEquals(0, check("merged", copy, 0, 260));
     }
 
+    // With this seed, only the last batch of the merged segment lies beyond the base of the next file.
+    @Test
+    void shouldTrustTheEndThatCompactionHasRecorded() throws IOException {
+        random.setSeed(17385365674193L);
+        shouldOpenACopyThatHasAMergedSegmentAndItsSources();
+    }
+
     private void compactTwice() {
         log.compact();
         time.pass(Duration.ofSeconds(2));
@@ -368,7 +375,7 @@ class LiveCopyTest {
                     Files.exists(copy.resolve(root.resolve("data").relativize(lastSegment)));
             final long lacking = check(what, copy, start, hasLastSegment ? flushed : 0);
             assertTrue(hasLastSegment || lacking > 0 || check(what, copy, start, flushed) == 0, what);
-            assertTrue(lacking == 0 || preview.problems().toString().contains("lacks records"), what + preview);
+            assertTrue(lacking == 0 || preview.lostOffsets() > 0, what + preview);
             opened++;
         } catch (final CorruptLogException e) {
             assertTrue(wasChanged, what + ": " + e);

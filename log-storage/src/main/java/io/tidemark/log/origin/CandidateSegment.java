@@ -1,6 +1,8 @@
 package io.tidemark.log.origin;
 
 import io.tidemark.log.CorruptLogException;
+import io.tidemark.log.checkpoint.CleanerCheckpoint;
+import io.tidemark.log.checkpoint.SegmentVersions;
 import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
@@ -79,6 +81,12 @@ final class CandidateSegment {
         }
     }
 
+    /** Whether compaction has recorded this file with this end, so that a gap before its last batch is true. */
+    private boolean isCompactedUpTo(long endOffset) throws IOException {
+        final SegmentVersions.Key key = new SegmentVersions.Key(base, endOffset, (int) size);
+        return CleanerCheckpoint.read(logDir, 0).segments().of(key).isListed();
+    }
+
     private End scan() throws IOException {
         try (FileHandle handle = logDir.fileSystem().open(path, OpenMode.READ)) {
             final BatchScanner scanner = new BatchScanner(handle, 0, size, true);
@@ -90,6 +98,9 @@ final class CandidateSegment {
                 offset = scanner.lastOffset() + 1;
             }
             final long position = scanner.position();
+            if (soundBelow < offset && isCompactedUpTo(offset)) {
+                soundBelow = offset;
+            }
             final boolean hasZeroTail = position < size && scanner.isZeroFrom(position);
             return new End(offset, soundBelow, position == size || hasZeroTail, hasZeroTail);
         }
