@@ -214,7 +214,7 @@ class CorruptionAdviceTest {
                 .filter(advice -> advice.text.matcher(message).find())
                 // That is not advised, but works unless a corrupt marker stays behind.
                 .filter(advice ->
-                        advice != Advice.RESTORE_OVER_LOG || !error.file().matches(".*\\.(truncated|merge)"))
+                        advice != Advice.RESTORE_OVER_LOG || !error.file().matches(".*\\.(truncated|merge|missing)"))
                 .toList();
         assertFalse(advised.isEmpty(), message);
         for (final Advice advice : advised) {
