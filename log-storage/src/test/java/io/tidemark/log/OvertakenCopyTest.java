@@ -81,7 +81,7 @@ class OvertakenCopyTest {
         copyWithout(15, 1024, RECORDS);
         LowerBounds.read(new SystemFileSystem(), root.resolve("copy/log-0")).lower(LowerBounds.Bound.FLUSHED_OFFSET, 1);
         open("copy").close();
-        assertTrue(Files.size(root.resolve("copy").resolve(SEGMENT + ".damaged")) >= 1985 * BATCH_BYTES);
+        assertTrue(Files.size(root.resolve("copy/log-0/tidemark.cut")) >= 1985 * BATCH_BYTES);
     }
 
     // A reclaim can then take the missing records from the archive.

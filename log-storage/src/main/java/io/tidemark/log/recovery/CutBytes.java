@@ -16,7 +16,7 @@ import java.util.List;
 /**
  * Keeps what recovery cuts off the only copy of a log. After a power failure, a torn tail cannot always be told from
  * corruption in the records that were flushed last. One file holds the bytes of the latest such recovery.
- * Intact batches that a live copy has behind a hole get a file of their own, which is never replaced.
+ * Flushed batches that a live copy has behind a hole get a file of their own, which is never replaced.
  */
 final class CutBytes {
 
@@ -36,7 +36,7 @@ final class CutBytes {
         final FileSystem fileSystem = logDir.fileSystem();
         final long[] ends = new long[segments.size()];
         long total = -position;
-        boolean hasRecords = false;
+        boolean isFlushed = false;
         for (int i = 0; i < ends.length; i++) {
             try (FileHandle file = fileSystem.open(segments.get(i).path, OpenMode.READ)) {
                 final BatchSearch search = new BatchSearch(file, segments.get(i).size);
@@ -45,7 +45,7 @@ final class CutBytes {
                 final BatchSearch.Frame last =
                         mayBeFlushed && ends[i] > from ? search.lastBatchFrom(from, endOffset) : null;
                 if (last != null) {
-                    hasRecords = true;
+                    isFlushed = endOffset < evidence.flushedOffset();
                     // A batch can end with zeros.
                     ends[i] = Math.max(ends[i], last.end());
                 }
@@ -55,11 +55,11 @@ final class CutBytes {
         if (total == 0) {
             return;
         }
-        final Path path = hasRecords
+        final Path path = isFlushed
                 ? LogFile.DAMAGED.unusedBeside(first.path, fileSystem::exists)
                 : LogFile.CUT.in(logDir.directory());
         String outcome =
-                "the bytes are kept in " + path + (hasRecords ? SALVAGE_ADVICE : " until the next such recovery");
+                "the bytes are kept in " + path + (isFlushed ? SALVAGE_ADVICE : " until the next such recovery");
         try (FileHandle target = fileSystem.open(path, OpenMode.CREATE)) {
             target.truncate(0);
             for (int i = 0; i < ends.length; i++) {
@@ -69,7 +69,7 @@ final class CutBytes {
             fileSystem.syncDirectory(logDir.directory());
         } catch (final NoSpaceException e) {
             fileSystem.delete(path);
-            if (hasRecords && endOffset < evidence.flushedOffset()) {
+            if (isFlushed) {
                 throw new DiskFullException(
                         "no space to keep the intact batches behind a hole in the copy: file=" + first.path
                                 + ", neededBytes=" + total + "; free that space, or repeat the copy",
@@ -78,7 +78,7 @@ final class CutBytes {
             outcome = "the disk is too full to keep the bytes";
         }
         final String what =
-                hasRecords ? "intact batches that follow a hole" : "a torn tail that is not known to have been flushed";
+                isFlushed ? "intact batches that follow a hole" : "a torn tail that is not known to have been flushed";
         Warnings.ofLog("recovery cuts " + what + ": file=" + first.path + ", position=" + position + ", logEndOffset="
                 + endOffset + ", bytes=" + total + "; " + outcome);
     }
