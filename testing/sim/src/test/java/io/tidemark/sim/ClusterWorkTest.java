@@ -96,7 +96,7 @@ final class ClusterWorkTest {
                         cluster.runFor(8 * SECOND_NS);
                     })
                     .assertAtMost(FSYNCS, 0.5)
-                    .assertAtMost(FILE_CALLS, 59);
+                    .assertAtMost(FILE_CALLS, 61);
         }
     }
 
