@@ -43,6 +43,9 @@ final class BrokerMonitor implements ConductorObserver {
     /** Stays set, because the work that a listener has started can outlive it. */
     private volatile boolean reportsLeaderships;
 
+    /** Whether the host has polled the leaderships since the broker was fenced. */
+    private volatile boolean hasShownLoss;
+
     private long incarnation = -1;
     private boolean isStopping;
     private long failures;
@@ -62,6 +65,11 @@ final class BrokerMonitor implements ConductorObserver {
     }
 
     synchronized List<PartitionLeadership> leaderships() {
+        hasShownLoss |= state.status() == Status.FENCED;
+        return visibleLeaderships();
+    }
+
+    private List<PartitionLeadership> visibleLeaderships() {
         return state().isRunning() ? List.copyOf(leaderships.values()) : List.of();
     }
 
@@ -95,7 +103,7 @@ final class BrokerMonitor implements ConductorObserver {
 
     @Override
     public boolean reportsLeaderships() {
-        return reportsLeaderships;
+        return reportsLeaderships || hasShownLoss;
     }
 
     synchronized void removeListener(BrokerListener listener) {
@@ -106,7 +114,7 @@ final class BrokerMonitor implements ConductorObserver {
     }
 
     private synchronized void catchUp(ListenerThread listener) {
-        listener.skipTo(state, leaderships());
+        listener.skipTo(state, visibleLeaderships());
     }
 
     /**
@@ -148,6 +156,7 @@ final class BrokerMonitor implements ConductorObserver {
     @Override
     public synchronized void registered(long newIncarnation) {
         incarnation = newIncarnation;
+        hasShownLoss = false;
         registration = new BrokerState(Status.RUNNING, "registered: incarnation=" + incarnation, Optional.empty());
         if (state.status() == Status.FENCED && !isStopping) {
             publish(registration);

@@ -205,6 +205,23 @@ final class CoordinationOutageTest {
     }
 
     @Test
+    void shouldEndTheEpochOfALeadershipThatAPollHasMissed() {
+        client.admin()
+                .createTopic(
+                        NewTopic.builder("own").assignment(List.of(List.of(1))).build());
+        cluster.awaitSettled("own");
+        beginOutage();
+        assertEquals(List.of(), cluster.broker(1).leaderships());
+
+        cluster.running().forEach(broker -> cluster.store().faults().heal(cluster.clientOf(broker.brokerId())));
+
+        Cluster.await(
+                "a later epoch",
+                () -> cluster.broker(1).leaderships().stream()
+                        .anyMatch(led -> led.topic().equals("own") && led.leaderEpoch() > 0));
+    }
+
+    @Test
     void shouldEndTheEpochOfALeadershipThatAListenerHasLost() {
         client.admin()
                 .createTopic(
