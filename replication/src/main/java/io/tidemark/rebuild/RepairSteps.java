@@ -46,6 +46,9 @@ import java.util.stream.Stream;
  */
 public record RepairSteps(Store store, Entry marker) {
     private static final int PART_BYTES = 128 * 1024;
+    /** Fewer than the topic's creation has written at once, because repaired states are larger. */
+    private static final int STATES_PER_TXN = 64;
+
     private static final int POLL_MS = 200;
     private static final int POLLS_MAX = 150;
 
@@ -235,12 +238,35 @@ public record RepairSteps(Store store, Entry marker) {
     private CompletableFuture<Plan> amend(StoreContents found, Plan plan, Map<Integer, Set<String>> diverged) {
         List<Txn.Builder> writes = new ArrayList<>();
         diverged.forEach((broker, logs) -> writes.add(quarantine(found, broker, 0, logs)));
-        plan.values().forEach((key, value) -> writes.add(found.put(guarded(), key, value)));
+        for (List<Key> keys : transactions(plan.values().keySet())) {
+            Txn.Builder txn = guarded();
+            keys.forEach(key ->
+                    found.put(txn, key, Objects.requireNonNull(plan.values().get(key))));
+            writes.add(txn);
+        }
         CompletableFuture<?> written = completedFuture(true);
         for (Txn.Builder txn : writes) {
             written = written.thenCompose(done -> store.commit(txn.build()));
         }
         return written.thenApply(done -> plan);
+    }
+
+    /** Groups a topic with the states that follow it, as far as they fit, so that an added topic appears whole. */
+    private static List<List<Key>> transactions(Set<Key> keys) {
+        List<List<Key>> groups = new ArrayList<>();
+        List<Key> group = new ArrayList<>();
+        for (Key key : keys) {
+            boolean followsTopic = MetadataKeys.partitionOf(key)
+                    .map(state -> MetadataKeys.topic(state.topic()))
+                    .filter(group::contains)
+                    .isPresent();
+            if (!followsTopic || group.size() > STATES_PER_TXN) {
+                group = new ArrayList<>();
+                groups.add(group);
+            }
+            group.add(key);
+        }
+        return groups;
     }
 
     /** Makes a broker quarantine logs and then register. Writing its counter fails a registration that is in flight. */

@@ -113,6 +113,12 @@ final class AbsenceScenarios {
             RollbackTopic namesake = run.create("twice", 2, 1, 2);
             run.bringBack();
             expectWhole(own);
+            long transactions = run.scenario.cluster.store().entries().values().stream()
+                    .filter(entry -> entry.key().path().startsWith("/brokers/topics/own/"))
+                    .map(entry -> entry.version().createRevision())
+                    .distinct()
+                    .count();
+            demand("C-03", transactions == 1, "the topic appears with its partition");
             own.commit(run.client);
             demand("C-10", grown.entry().contains("\"partitions\":2"), "two partitions: " + grown.entry());
             demand("C-10", namesake.check().isEmpty() && replaced.hasStray(), "the resumed topic keeps its name");
