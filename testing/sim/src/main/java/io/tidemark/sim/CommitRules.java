@@ -62,7 +62,7 @@ final class CommitRules {
             model.leads(view.leaderEpoch(), mirror.process(view));
             model.begin(view.leaderEpoch(), view.epochStartOffset());
             if (model.awaitsLoss()) {
-                lose(model, mirror, view);
+                lose(model, mirror, view.leaderEpoch());
             }
             model.compare(mirror, model.committedUpTo(view.leaderEpoch()), "I-01");
             trace("broker " + mirror.broker + " leads " + model.partition + ": " + mirror.text(view));
@@ -124,9 +124,9 @@ final class CommitRules {
     }
 
     /** Handles an unclean election: records the new leader lacks are lost, and their readers must be notified. */
-    private void lose(PartitionModel model, Mirror leader, ReplicaView view) {
+    void lose(PartitionModel model, Mirror leader, int epoch) {
         long before = model.committedEnd();
-        long from = model.lose(leader, view.leaderEpoch());
+        long from = model.lose(leader, epoch);
         trace("committed records were lost: partition=" + model.partition + ", from=" + from + ", to=" + before);
         for (SimBroker broker : cluster.brokers()) {
             Mirror mirror = oracle.mirror(broker.id, model.partition);

@@ -203,6 +203,7 @@ final class LogRules {
         mirror.verifiedEnd = 0;
         mirror.start = view.logStartOffset();
         mirror.log = view.log();
+        mirror.isOpen = true;
         mirror.lost = false;
         mirror.mayLackUnflushed = false;
         mirror.threatened = false;

@@ -30,6 +30,9 @@ final class Mirror {
 
     boolean hasRotted;
 
+    /** Whether the running process has opened the log. */
+    boolean isOpen;
+
     /** Whether the replica was reassigned, so that its log may be deleted. */
     boolean released;
 

@@ -154,6 +154,10 @@ final class Oracle implements SimBroker.Listener {
         return logs;
     }
 
+    CommitRules commits() {
+        return commits;
+    }
+
     MoveRules moves() {
         return moves;
     }
@@ -497,9 +501,9 @@ final class Oracle implements SimBroker.Listener {
 
     @Override
     public void onStopped(SimBroker broker) {
-        // A log that was not opened since the power failure has not been flushed either.
+        // A log that this process has not opened has not been flushed either.
         mirrors(broker.id).stream()
-                .filter(mirror -> !mirror.lost && !mirror.mayLackUnflushed)
+                .filter(mirror -> !mirror.lost && !mirror.mayLackUnflushed && mirror.isOpen)
                 .forEach(mirror -> mirror.flushed = mirror.end());
     }
 
@@ -514,6 +518,7 @@ final class Oracle implements SimBroker.Listener {
         mirrors(broker.id).forEach(mirror -> {
             mirror.role = "NONE";
             mirror.epoch = -1;
+            mirror.isOpen = false;
         });
         failures.onDied(broker);
         moves.onCrash();

@@ -2,6 +2,7 @@ package io.tidemark.sim;
 
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnOp;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -23,6 +24,11 @@ final class RepairRules {
 
     /** The brokers whose last registration a restore has removed from the store's counter. */
     private final Set<Integer> uncounted = new HashSet<>();
+
+    /** The losses that only an absent broker can reveal. */
+    private final List<HiddenLoss> hiddenLosses = new ArrayList<>();
+
+    private record HiddenLoss(PartitionModel model, SeenRecord before, long from) {}
 
     private boolean isRolledBack;
     private boolean isRestoring;
@@ -97,6 +103,17 @@ final class RepairRules {
         if (isRolledBack()) {
             throw new SimViolation("C-09", "a broker registered with a restored store: broker=" + broker);
         }
+        hiddenLosses.stream()
+                .filter(loss -> intact(loss.model, loss.before).anyMatch(mirror -> mirror.broker == broker))
+                .forEach(RepairRules::requireDeclared);
+        hiddenLosses.removeIf(loss -> loss.before.entryOf(broker) >= 0);
+    }
+
+    private static void requireDeclared(HiddenLoss loss) {
+        SeenRecord now = Objects.requireNonNull(loss.model.record);
+        if (now.lossEpoch() <= loss.before.leaderEpoch() || now.lossFrom() > loss.from) {
+            throw new SimViolation("C-10", "a return has not declared a loss: from=" + loss.from + ", " + now);
+        }
     }
 
     /** Called after each change of a store that is rolled back. */
@@ -139,9 +156,25 @@ final class RepairRules {
                     .anyMatch(entry -> entry.getKey().startsWith("/brokers/diverged/" + broker.id + "-"));
             oracle.mirror(broker.id, model.partition).released |= isDiverged || !next.isHolder(broker.id);
         }
+        if (isHidden(before, next)) {
+            intact(model, next).findFirst().ifPresent(source -> {
+                long committedEnd = model.committedEnd();
+                oracle.commits().lose(model, source, next.leaderEpoch());
+                if (model.committedEnd() < committedEnd) {
+                    hiddenLosses.add(new HiddenLoss(model, before, model.committedEnd()));
+                }
+            });
+        }
         if (wasComplete && intact(model, before).findAny().isPresent()) {
             intact(model, next).forEach(mirror -> model.compare(mirror, model.committedEnd(), "C-10"));
         }
+    }
+
+    /** Returns whether absent brokers alone could commit, under a min ISR that no other broker has seen (R41). */
+    private boolean isHidden(SeenRecord before, SeenRecord next) {
+        return before.minIsr() < next.minIsr()
+                && Stream.concat(before.isr().stream(), before.elr().stream())
+                        .allMatch(member -> isAbsent(cluster.broker(member.broker())));
     }
 
     private Stream<Mirror> intact(PartitionModel model, SeenRecord record) {
