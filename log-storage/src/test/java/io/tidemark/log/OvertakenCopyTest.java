@@ -6,12 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileSystem;
+import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.watchdog.MemoryDisk;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -82,6 +90,76 @@ class OvertakenCopyTest {
         LowerBounds.read(new SystemFileSystem(), root.resolve("copy/log-0")).lower(LowerBounds.Bound.FLUSHED_OFFSET, 1);
         open("copy").close();
         assertTrue(Files.size(root.resolve("copy/log-0/tidemark.cut")) >= 1985 * BATCH_BYTES);
+    }
+
+    @Test
+    void shouldCutNothingUntilTheDiskCanKeepTheBatches() throws Exception {
+        final byte[] copied = copyWithout(15, 32, RECORDS);
+        final FaultyFileSystem disk = new FaultyFileSystem();
+        disk.failAll(
+                FaultyFileSystem.Call.WRITE,
+                file -> file.toString().contains(".damaged"),
+                new NoSpaceException("full"));
+
+        assertThrows(DiskFullException.class, () -> openAndClose("copy", disk));
+
+        assertArrayEquals(copied, Files.readAllBytes(root.resolve("copy").resolve(SEGMENT)));
+        assertOpensAndKeeps("copy", copied);
+    }
+
+    @Test
+    @Tag("long")
+    void shouldKeepTheBatchesAfterACrashAtAnyCallOfTheOpen() throws Exception {
+        final byte[] copied = copyWithout(15, 32, RECORDS);
+        boolean hasCrashed = true;
+        for (int call = 1; hasCrashed; call++) {
+            final String name = "crash-" + call;
+            Shell.run(root, "cp -a copy " + name);
+            final FaultyFileSystem disk = new FaultyFileSystem();
+            disk.crashAt(call);
+            try {
+                openAndClose(name, disk);
+            } catch (StorageException e) {
+                assertTrue(disk.hasCrashed(), e::toString);
+            }
+            hasCrashed = disk.hasCrashed();
+            disk.restartProcess();
+            assertOpensAndKeeps(name, copied);
+            Shell.run(root, "rm -r " + name);
+        }
+    }
+
+    private void assertOpensAndKeeps(String name, byte[] copied) throws IOException {
+        try (Log log = open(name)) {
+            assertEquals(15, log.logEndOffset(), name);
+        }
+        final byte[] cut = Arrays.copyOfRange(copied, 15 * BATCH_BYTES, RECORDS * BATCH_BYTES);
+        // An interrupted open leaves a shorter file beside the complete one.
+        try (Stream<Path> files = Files.list(root.resolve(name).resolve("log-0"))) {
+            final Path kept = files.filter(file -> file.toString().contains(".damaged"))
+                    .max(Comparator.comparingLong(file -> file.toFile().length()))
+                    .orElseThrow();
+            assertArrayEquals(cut, Files.readAllBytes(kept), name);
+        }
+    }
+
+    private void openAndClose(String name, FaultyFileSystem disk) {
+        final FileSystem real = new SystemFileSystem();
+        final FileSystem files = new ForwardingFileSystem(disk) {
+            @Override
+            public long inode(Path path) {
+                return real.inode(path);
+            }
+
+            @Override
+            public long statusChangedMs(Path path) {
+                return real.statusChangedMs(path);
+            }
+        };
+        try (LogStore store =
+                LogStore.open(root.resolve(name), STORE, files, System::currentTimeMillis, System::nanoTime)) {
+            store.openShared("log", LogConfig.defaults()).close();
+        }
     }
 
     // A reclaim can then take the missing records from the archive.
