@@ -119,7 +119,7 @@ public final class BarrierRounds {
             if (entry != null && confirmed.round() <= entry.rounds.asked) {
                 entry.rounds.confirmed = Math.max(entry.rounds.confirmed, confirmed.round());
                 PartitionLeader leader = entry.leader();
-                if (leader != null) {
+                if (leader != null && entry.leaderEpoch == leader.state().leaderEpoch()) {
                     leader.onRoundConfirmed(session.broker);
                 }
             }
