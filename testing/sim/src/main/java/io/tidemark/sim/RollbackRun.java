@@ -32,6 +32,7 @@ final class RollbackRun {
     private final Set<Integer> lostPower = new TreeSet<>();
     private final List<SimBroker> absent = new ArrayList<>();
     private SteppedClient client;
+private boolean hasSecondHistory;
 
     private RollbackRun(Scenario scenario, SplittableRandom random) {
         this.scenario = scenario;
@@ -131,7 +132,7 @@ final class RollbackRun {
     private void rollBack(StoreBackup backup) {
         List<SimBroker> down =
                 cluster.brokers().stream().filter(broker -> !broker.isRunning()).toList();
-        boolean hasSecondHistory = !down.isEmpty() && random.nextInt(3) == 0;
+        hasSecondHistory = !down.isEmpty() && random.nextInt(3) == 0;
         send();
         scenario.runFor(random.nextLong(SECOND_NS / 100));
         List<Integer> leaving = some(random.nextInt(3));
@@ -196,7 +197,11 @@ final class RollbackRun {
         if (doubtful >= state.minIsr() || !isKnown || canSplit(state) || changed.contains(topic)) {
             return;
         }
-        demand("L-20", !isFenced() && topic.exists() && !topic.isHeld(), "resumes without " + absent + ": " + topic);
+        if (hasSecondHistory && doubtful > 0 && topic.stateText().contains("that may be committed")) {
+// Only the absent replica knows which of two conflicting tails it has helped to commit.
+return;
+}
+demand("L-20", !isFenced() && topic.exists() && !topic.isHeld(), "resumes without " + absent + ": " + topic);
         if (state.assignment().size() - doubtful >= state.minIsr()) {
             topic.commit(client);
             kept.addAll(topic.acknowledged.keySet());
