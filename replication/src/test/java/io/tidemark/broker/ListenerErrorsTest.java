@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import static io.tidemark.watchdog.TestDeadline.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -10,6 +11,7 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.client.DeadLetter;
 import io.tidemark.client.Listener;
 import io.tidemark.client.Message;
+import io.tidemark.client.RecordHeader;
 import io.tidemark.client.ResendOptions;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
@@ -121,6 +123,37 @@ class ListenerErrorsTest extends ListenerCase {
         assertEquals(sent.stream().filter(value -> !bad.contains(value)).toList(), values(read("out")));
         assertEquals(64, Collections.max(sizes));
         assertTrue(sizes.size() < 60, sizes::toString);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldHalveABatchUntilItFitsAndTryLargerOnesLater(boolean isTemporary) {
+        String[] sent = IntStream.range(0, 600).mapToObj(i -> "" + i).toArray(String[]::new);
+        List<Integer> sizes = new CopyOnWriteArrayList<>();
+        send(0, sent);
+        listen().temporaryIf(error -> isTemporary).startBatches(16, messages -> {
+            sizes.add(messages.size());
+            if (messages.size() > 4 && handled.size() < 100) {
+                throw new TimeoutException();
+            }
+            messages.forEach(this::handle);
+        });
+
+        awaitHandled(sent);
+        assertEquals(List.of(16, 8, 4, 4, 4, 4), sizes.subList(0, 6));
+        assertTrue(sizes.lastIndexOf(16) > 0, sizes::toString);
+    }
+
+    @Test
+    void shouldLogTheTraceOfAFailedRecord() throws InterruptedException {
+        String id = "4bf92f3577b34da6a3ce929d0e0e4736";
+        RecordHeader parent = new RecordHeader("traceparent", ("00-" + id + "-00f067aa0ba902b7-01").getBytes(UTF_8));
+        producer.send(IN.record("k", "bad").withHeaders(List.of(parent))).join();
+        try (CapturedLog log = new CapturedLog(Listener.class)) {
+            listen().deadLetters("dead").start(this::handle);
+            log.await("attempts=1, traceId=" + id);
+            log.await("deadLetters=dead, traceId=" + id);
+        }
     }
 
     @Test

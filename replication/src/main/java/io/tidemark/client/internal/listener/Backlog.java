@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * reads the volatile fields.
  */
 final class Backlog {
+    /** A halved size doubles after about this many batches, because each try of a larger one may cost a timeout. */
+    private static final long BATCHES_PER_SIZE = 32;
+
     private final TopicPartition name;
     private final ListenerSettings settings;
 
@@ -38,7 +41,7 @@ final class Backlog {
     /** Whether the consumer has passed a marker, which no transaction of this listener has committed yet. */
     private boolean hasSkipped;
 
-    /** Below this offset a turn has at most {@link #splitSize} records, to find the one that fails. */
+    /** Below this offset a turn has at most {@link #splitSize} records, to find a bad one or a size that fits. */
     private long splitBelow;
 
     private int splitSize;
@@ -49,6 +52,7 @@ final class Backlog {
     Backlog(TopicPartition name, ListenerSettings settings) {
         this.name = name;
         this.settings = settings;
+        this.splitSize = settings.batchSize();
     }
 
     TopicPartition name() {
@@ -73,7 +77,7 @@ final class Backlog {
         if (committed != null && search.crashesAt(committed.offset()) > 0) {
             final Retry crashed = search.retryAt(committed.offset(), nowNs);
             retry = crashed;
-            report.onFailed(name, crashed, nowNs);
+            report.onFailed(name, crashed, null, nowNs);
         }
     }
 
@@ -248,8 +252,13 @@ final class Backlog {
         if (!records.isEmpty()) {
             final long offset = records.get(0).offset();
             forgetRetryUnlessAt(offset);
+            if (isHalved() && offset >= splitBelow) {
+                resizeBatches(2 * splitSize);
+            }
+            final Retry waiting = retry;
+            final boolean isAlone = waiting != null && (waiting.attempts() > 0 || !isHalved());
             final int splitMax = offset < splitBelow ? splitSize : Integer.MAX_VALUE;
-            final int count = retry != null ? 1 : Math.min(splitMax, marks.recordsMax(offset, nowNs));
+            final int count = isAlone ? 1 : Math.min(splitMax, marks.recordsMax(offset, nowNs));
             if (count < records.size()) {
                 final List<ConsumedRecord> first = new ArrayList<>(records.subList(0, count));
                 records.subList(0, count).clear();
@@ -277,7 +286,7 @@ final class Backlog {
         bytes += unfinished.stream().mapToLong(RecordSizes::of).sum() - turnBytes;
         if (finished > 0) {
             retry = null;
-            report.onFinished(name, finished, ended.isDeadLetter() ? previous : null, nowNs);
+            report.onFinished(ended.records().get(0), finished, ended.isDeadLetter() ? previous : null, nowNs);
         }
         final Throwable sendFailure = ended.sendFailure();
         final Attempts<?> attempts = ended.attempts();
@@ -289,22 +298,32 @@ final class Backlog {
             final boolean isRejected =
                     ended.hasSent() && !ended.isDeadLetter() && Outputs.isRejectedRecord(sendFailure);
             if (isRejected && ended.records().size() > 1) {
-                split(unfinished.size(), 1);
+                // Each record gets its own turn, and none uses an attempt yet.
+                splitBelow = ended.lastOffset() + 1;
+                splitSize = 1;
             } else {
                 fail(isRejected ? Retry.Cause.HANDLER : Retry.Cause.OUTAGE, sendFailure, ended, report, nowNs);
             }
-        } else if (thrown != null && attempts.size() > 1 && attempts.cause() != Retry.Cause.TEMPORARY) {
-            split(attempts.size(), attempts.size() / 2);
-            report.onBatchFailed(records.get(0), attempts.size(), thrown, nowNs);
         } else if (thrown != null) {
-            fail(attempts.cause(), thrown, ended, report, nowNs);
+            // If a record fails alone, the size was not the cause.
+            resizeBatches(attempts.size() > 1 ? attempts.size() / 2 : settings.batchSize());
+            if (attempts.size() > 1 && attempts.cause() != Retry.Cause.TEMPORARY) {
+                report.onBatchFailed(records.get(0), attempts.size(), thrown, nowNs);
+            } else {
+                fail(attempts.cause(), thrown, ended, report, nowNs);
+            }
         }
     }
 
-    /** One of the first {@code count} records has failed. They get turns of this size, and none uses an attempt yet. */
-    private void split(int count, int size) {
-        splitBelow = records.get(count - 1).offset() + 1;
-        splitSize = size;
+    private boolean isHalved() {
+        return splitSize < settings.batchSize();
+    }
+
+    private void resizeBatches(int size) {
+        splitSize = Math.min(size, settings.batchSize());
+        if (isHalved()) {
+            splitBelow = records.get(0).offset() + BATCHES_PER_SIZE * size;
+        }
     }
 
     private void fail(Retry.Cause cause, Throwable error, Turn ended, ListenerReport report, long nowNs) {
@@ -315,6 +334,6 @@ final class Backlog {
                 Objects.requireNonNullElse(retry, Retry.of(records.get(0).offset(), 0, error, false, nowNs));
         final Retry next = before.after(cause, error, settings, ended.startNs(), nowNs);
         retry = next;
-        report.onFailed(name, next, nowNs);
+        report.onFailed(name, next, records.get(0), nowNs);
     }
 }

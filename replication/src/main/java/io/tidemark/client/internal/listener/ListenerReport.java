@@ -1,5 +1,7 @@
 package io.tidemark.client.internal.listener;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.tidemark.client.CommitFailedException;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Listener;
@@ -14,6 +16,8 @@ import io.tidemark.text.LogText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,6 +38,7 @@ final class ListenerReport {
 
     private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(10);
     private static final int CAUSES_MAX = 8;
+    private static final Pattern TRACEPARENT = Pattern.compile("[0-9a-f]{2}-([0-9a-f]{32})-");
 
     /** A series of failures, which has lasted once it is this old. */
     private record Seen(Throwable error, long firstNs, long lastNs) {
@@ -71,26 +76,26 @@ final class ListenerReport {
     }
 
     /** Counts handled records, or the one record whose retry has ended with a dead letter. */
-    void onFinished(TopicPartition name, int count, @Nullable Retry dead, long nowNs) {
+    void onFinished(ConsumedRecord first, int count, @Nullable Retry dead, long nowNs) {
         if (dead == null) {
             handled.add(count);
             return;
         }
         deadLetters.add(count);
-        final String details = record(name, dead) + ", deadLetters=" + settings.deadLetters() + ", error="
-                + LogText.escape(dead.finalError());
+        final String details = record(first.partition(), dead) + ", deadLetters=" + settings.deadLetters()
+                + traceId(first) + ", error=" + LogText.escape(dead.finalError());
         warn("a record became a dead letter", details, null, nowNs);
     }
 
-    /** Logs the first failure of a record, and then ever fewer of them. */
-    void onFailed(TopicPartition name, Retry retry, long nowNs) {
+    /** Logs the first failure of a record, and then ever fewer of them. After a crash, it is not read yet. */
+    void onFailed(TopicPartition name, Retry retry, @Nullable ConsumedRecord failed, long nowNs) {
         failures.add(1);
         final int count = retry.outages() > 0 ? retry.outages() : retry.attempts();
         final boolean isStuck = retry.isStuck(settings, nowNs);
         if (count > 1 && !(isStuck && (count == settings.attempts() || Integer.bitCount(count) == 1))) {
             return;
         }
-        final String details = record(name, retry);
+        final String details = record(name.partition(), retry) + traceId(failed);
         if (retry.outages() > 0) {
             warn("the listener cannot finish a record, and keeps trying", details, retry.error(), nowNs);
         } else if (isStuck) {
@@ -106,7 +111,7 @@ final class ListenerReport {
         final String details = ", partition=" + first.partition() + ", offset=" + first.offset() + ", records=" + size;
         // One bad record fails several batches, whose warnings must leave room for its own.
         if (Deadlines.passed(nowNs, periodEndNs)) {
-            warn("a batch has failed, and is delivered again in parts", details, error, nowNs);
+            warn("a batch has failed, and is delivered again in parts", details + traceId(first), error, nowNs);
         }
     }
 
@@ -115,8 +120,15 @@ final class ListenerReport {
         warn("a partition is stuck in an attempt", details, failure.error(), nowNs);
     }
 
-    private static String record(TopicPartition name, Retry retry) {
-        return ", partition=" + name.partition() + ", offset=" + retry.offset() + ", attempts=" + retry.attempts();
+    private static String record(int partition, Retry retry) {
+        return ", partition=" + partition + ", offset=" + retry.offset() + ", attempts=" + retry.attempts();
+    }
+
+    /** The dispatcher's thread is in no trace, so the id comes from the record's W3C header. */
+    private static String traceId(@Nullable ConsumedRecord record) {
+        final byte[] header = record == null ? null : record.header("traceparent");
+        final Matcher parent = TRACEPARENT.matcher(header == null ? "" : new String(header, US_ASCII));
+        return parent.lookingAt() ? ", traceId=" + parent.group(1) : "";
     }
 
     void onHalted(TopicPartition name, TidemarkException failure, long nowNs) {
