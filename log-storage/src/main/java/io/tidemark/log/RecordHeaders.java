@@ -112,6 +112,17 @@ public final class RecordHeaders {
         return this;
     }
 
+    /** Returns whether a header has this key. */
+    public boolean contains(String key) {
+        final HeaderCursor header = new HeaderCursor().wrap(bytes, 0, count);
+        while (header.next()) {
+            if (header.key().equals(key)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Returns the number of headers. */
     public int count() {
         return count;
