@@ -4,54 +4,32 @@ import io.tidemark.client.Message;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordPosition;
-import java.lang.reflect.Method;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /** The message whose listener method runs on this thread, and the records that the method has sent. */
 final class Delivery implements AutoCloseable {
     private static final ThreadLocal<Delivery> CURRENT = new ThreadLocal<>();
 
     private final Message<?> message;
-    private final Method method;
-    private final StraySends strays;
     private final ArrayDeque<CompletableFuture<?>> sends = new ArrayDeque<>(0);
-    private volatile @Nullable RuntimeException failure;
 
-    private Delivery(Message<?> message, Method method, StraySends strays) {
+    private Delivery(Message<?> message) {
         this.message = message;
-        this.method = method;
-        this.strays = strays;
     }
 
-    static Delivery begin(Message<?> message, Method method, StraySends strays) {
-        Delivery delivery = new Delivery(message, method, strays);
-        if (message.isTransactional()) {
-            strays.add(delivery);
-        }
+    static Delivery begin(Message<?> message) {
+        Delivery delivery = new Delivery(message);
         CURRENT.set(delivery);
         return delivery;
     }
 
-    Method method() {
-        return method;
-    }
-
-    /** Fails the attempt, even if the method ignores the error. Thread-safe. */
-    void fail(RuntimeException error) {
-        failure = error;
-    }
-
     /** Sends a record, as a part of this thread's delivery if it has one. */
-    static CompletableFuture<RecordPosition> send(
-            ProducerRecord record, Supplier<Producer> producer, StraySends strays) {
+    static CompletableFuture<RecordPosition> send(ProducerRecord record, Supplier<Producer> producer) {
         Delivery current = CURRENT.get();
-        if (current == null) {
-            strays.check(record.topic());
-        } else if (current.message.isTransactional()) {
+        if (current != null && current.message.isTransactional()) {
             current.message.send(record);
             return CompletableFuture.completedFuture(new RecordPosition(record.topic(), -1, RecordPosition.NO_OFFSET));
         }
@@ -71,10 +49,6 @@ final class Delivery implements AutoCloseable {
 
     /** Waits until the method's records are stored. */
     void awaitSends() throws ExecutionException, InterruptedException {
-        RuntimeException error = failure;
-        if (error != null) {
-            throw error;
-        }
         for (CompletableFuture<?> send : sends) {
             send.get();
         }
@@ -83,6 +57,5 @@ final class Delivery implements AutoCloseable {
     @Override
     public void close() {
         CURRENT.remove();
-        strays.remove(this);
     }
 }

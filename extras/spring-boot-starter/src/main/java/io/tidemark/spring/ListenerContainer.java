@@ -35,7 +35,7 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
     private final ConfigurableListableBeanFactory beans;
     private final TopicBeans topics;
     private final Traces traces;
-    private final StraySends strays;
+    private final TemporaryErrors temporaryErrors;
     private final ObjectProvider<Consumer<Listener.Builder<?>>> customizers;
 
     /** Has its own lock, because a handler may use it while a stop waits for that handler. */
@@ -47,12 +47,12 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
             ConfigurableListableBeanFactory beans,
             TopicBeans topics,
             Traces traces,
-            StraySends strays,
+            TemporaryErrors temporaryErrors,
             ObjectProvider<Consumer<Listener.Builder<?>>> customizers) {
         this.beans = beans;
         this.topics = topics;
         this.traces = traces;
-        this.strays = strays;
+        this.temporaryErrors = temporaryErrors;
         this.customizers = customizers;
     }
 
@@ -115,11 +115,9 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
             if (client == null) {
                 throw new IllegalArgumentException("it needs a broker, or tidemark.client.bootstrap-servers");
             }
-            ListenerMethod handler = new ListenerMethod(beans, beans.getBean(name), method, annotation, traces, strays);
-            Listener.Builder<Object> builder = handler.builder(
-                    client,
-                    new Codecs(beans, beans.getBeanClassLoader()),
-                    fresh -> customizers.orderedStream().forEach(customizer -> customizer.accept(fresh)));
+            ListenerMethod handler = new ListenerMethod(beans, beans.getBean(name), method, annotation, traces);
+            Listener.Builder<Object> builder =
+                    handler.builder(client, new Codecs(beans, beans.getBeanClassLoader()), this::applyDefaults);
             String id = handler.id(name);
             if (starts.put(id, () -> handler.start(builder)) != null) {
                 throw new IllegalArgumentException("another method has the same id: id=" + id);
@@ -128,6 +126,11 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
             throw new InvalidPropertiesException("invalid @TidemarkListener: method="
                     + method.getDeclaringClass().getName() + "." + method.getName() + "; " + e.getMessage());
         }
+    }
+
+    private void applyDefaults(Listener.Builder<?> builder) {
+        builder.temporaryIf(temporaryErrors);
+        customizers.orderedStream().forEach(customizer -> customizer.accept(builder));
     }
 
     /** Closes the listeners at the same time, so that their stop timeouts do not add up. */

@@ -16,9 +16,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
@@ -27,22 +30,24 @@ import org.springframework.core.GenericTypeResolver;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Async;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /** A method with {@link TidemarkListener}, as the handler of a listener. Thread-safe. */
 final class ListenerMethod {
+    private static final Logger LOG = LoggerFactory.getLogger(TidemarkListener.class);
     private static final int DEFAULT_BATCH = 500;
 
     private final ConfigurableListableBeanFactory beans;
     private final TidemarkListener annotation;
     private final Traces traces;
-    private final StraySends strays;
     private final Method declared;
     private final Object bean;
     private final Method method;
     private final boolean takesMessage;
     private final ResolvableType valueType;
     private final String group;
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     /** Empty if the method takes one record. */
     private final OptionalInt batch;
@@ -52,12 +57,10 @@ final class ListenerMethod {
             Object bean,
             Method declared,
             TidemarkListener annotation,
-            Traces traces,
-            StraySends strays) {
+            Traces traces) {
         this.beans = beans;
         this.annotation = annotation;
         this.traces = traces;
-        this.strays = strays;
         this.declared = declared;
         this.bean = bean;
         check(declared);
@@ -92,7 +95,7 @@ final class ListenerMethod {
         }
     }
 
-    static boolean isAsync(Method method) {
+    private static boolean isAsync(Method method) {
         return AnnotatedElementUtils.hasAnnotation(method, Async.class)
                 || AnnotatedElementUtils.hasAnnotation(method.getDeclaringClass(), Async.class);
     }
@@ -130,7 +133,7 @@ final class ListenerMethod {
         String name = text(annotation.topic());
         ValueCodec<?> codec = Objects.requireNonNullElseGet(codecs.ofTopic(name), () -> codecs.ofParameter(valueType));
         Listener.Builder<Object> builder = client.listen(Topic.of(name, (ValueCodec<Object>) codec), group);
-        defaults.accept(builder.temporaryIf(TemporaryErrors::includes));
+        defaults.accept(builder);
         ifSet(annotation.workers(), value -> builder.workers(Integer.parseInt(value)));
         ifSet(annotation.attempts(), value -> builder.attempts(Integer.parseInt(value)));
         ifSet(annotation.backoff(), value -> builder.backoff(DurationStyle.detectAndParse(value)));
@@ -152,20 +155,32 @@ final class ListenerMethod {
     }
 
     Listener start(Listener.Builder<Object> builder) {
+        warnOfOtherThreads(annotation.transactional());
         return batch.isPresent()
                 ? builder.startBatches(batch.getAsInt(), this::handle)
                 : builder.start(message -> handle(List.of(message)));
     }
 
-    private void handle(List<Message<Object>> messages) throws Exception {
-        Observation observation = traces.ofHandler(group, messages.get(0).record());
-        observation.observeChecked((Observation.CheckedRunnable<Exception>) () -> invoke(messages));
+    private void warnOfOtherThreads(boolean isTransactional) {
+        if (isTransactional && declared.getReturnType() != void.class && !hasWarned.getAndSet(true)) {
+            LOG.warn(
+                    "a transactional listener method returns a future, and what it sends through the template on"
+                            + " another thread is outside its transaction: method={}; use Message.send there",
+                    ClassUtils.getQualifiedMethodName(declared));
+        }
     }
 
-    private @Nullable Object argument(Message<Object> message) {
+    private void handle(List<Message<Object>> messages) throws Exception {
+        // Only a message shows that a bean with defaults has made the listener transactional.
+        warnOfOtherThreads(messages.get(0).isTransactional());
+        Observation observation = traces.ofHandler(group, messages.get(0).record());
+        observation.observeChecked((Observation.CheckedRunnable<Exception>) () -> invoke(messages, observation));
+    }
+
+    private @Nullable Object argument(Message<Object> message, Observation observation) {
         Object value = message.value();
         if (takesMessage) {
-            return message;
+            return observation.isNoop() ? message : new TracedMessage<>(message, traces, observation);
         }
         // The codec of a Topic bean may decode one element of the list that the method takes.
         return valueType.resolve() == List.class && value != null && !(value instanceof List)
@@ -173,10 +188,10 @@ final class ListenerMethod {
                 : value;
     }
 
-    private void invoke(List<Message<Object>> messages) throws Exception {
+    private void invoke(List<Message<Object>> messages, Observation observation) throws Exception {
         List<@Nullable Object> arguments = new ArrayList<>(messages.size());
-        messages.forEach(message -> arguments.add(argument(message)));
-        try (Delivery delivery = Delivery.begin(messages.get(0), declared, strays)) {
+        messages.forEach(message -> arguments.add(argument(message, observation)));
+        try (Delivery delivery = Delivery.begin(messages.get(0))) {
             Object result = method.invoke(bean, batch.isPresent() ? arguments : arguments.get(0));
             if (result instanceof Future<?> future) {
                 future.get();

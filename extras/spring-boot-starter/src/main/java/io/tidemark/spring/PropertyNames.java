@@ -68,6 +68,9 @@ final class PropertyNames {
     // Key tidemark.broker-enabled (Spring Boot): False starts no broker, even if broker keys are set. Default: On if a
     // broker key is set.
     static final ConfigKey BROKER_ENABLED = new ConfigKey(Target.STARTER, "broker.enabled");
+    // Key tidemark.listener-temporary-errors (Spring Boot): The errors of listener methods that use no attempt:
+    // `outages` of a data store, `transient` for the list of release 0.6, or `none`. Default: `outages`.
+    static final ConfigKey TEMPORARY_ERRORS = new ConfigKey(Target.STARTER, "listener.temporary.errors");
     // Key tidemark.machine-name (Spring Boot): Replicates the `StateMachine` bean under this name. Default: None.
     static final ConfigKey MACHINE_NAME = new ConfigKey(Target.STARTER, "machine.name");
     // Key tidemark.machine-strict-results (Spring Boot): True makes the state machine's host unhealthy if its results
@@ -90,7 +93,8 @@ final class PropertyNames {
     private static final int TYPO_LENGTH_MIN = 7;
 
     private static final Map<String, ConfigKey> KEYS = Stream.of(
-                    Stream.of(ENABLED, BROKER_ENABLED, MACHINE_NAME, MACHINE_STRICT_RESULTS, BOOTSTRAP_SERVERS),
+                    Stream.of(ENABLED, BROKER_ENABLED, TEMPORARY_ERRORS, MACHINE_NAME, MACHINE_STRICT_RESULTS),
+                    Stream.of(BOOTSTRAP_SERVERS),
                     BrokerConfig.keys().stream().map(name -> new ConfigKey(Target.BROKER, name)),
                     ClientConfig.keys().stream().map(name -> new ConfigKey(Target.CLIENT, name)))
             .flatMap(Function.identity())

@@ -60,14 +60,9 @@ public @interface TidemarkListener {
     String batch() default "";
 
     /**
-     * Errors that never make a dead letter, in addition to Spring's transient and connection exceptions.
-     *
-     * <p>By default, these types are temporary: {@code TransientDataAccessException},
-     * {@code RecoverableDataAccessException}, {@code DataAccessResourceFailureException},
-     * {@code CannotCreateTransactionException}, {@code ResourceAccessException}, {@code WebClientRequestException},
-     * {@code ConnectException}, and a {@code TidemarkException} that is retriable. So is a {@code SQLException} for a
-     * lost connection, a timeout, a deadlock or a serialization failure, or from a server that is read-only, out of
-     * resources or shutting down.
+     * Errors that never make a dead letter, in addition to those that {@code tidemark.listener-temporary-errors}
+     * selects. By default, those are a retriable {@code TidemarkException}, and the errors of a data store that cannot
+     * be reached or cannot take any write. Query timeouts, locks and HTTP errors use attempts.
      */
     Class<? extends Throwable>[] temporaryErrors() default {};
 

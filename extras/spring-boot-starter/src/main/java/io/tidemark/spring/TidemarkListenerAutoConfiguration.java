@@ -13,6 +13,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.util.function.SingletonSupplier;
 
 /** Runs the {@link TidemarkListener} methods, creates the topics of beans, and provides a {@link TidemarkTemplate}. */
@@ -20,8 +21,6 @@ import org.springframework.util.function.SingletonSupplier;
 @Conditional(Conditions.Enabled.class)
 @Import(BeanNames.class)
 public final class TidemarkListenerAutoConfiguration {
-    private final StraySends strays = new StraySends();
-
     TidemarkListenerAutoConfiguration() {}
 
     @Bean(BeanNames.PREFIX + "tidemarkTraces")
@@ -40,7 +39,7 @@ public final class TidemarkListenerAutoConfiguration {
     @ConditionalOnMissingBean(name = BeanNames.PREFIX + "tidemarkTemplate")
     TidemarkTemplate tidemarkTemplate(
             Client client, ConfigurableListableBeanFactory beans, TopicBeans topics, Traces traces) {
-        return new TidemarkTemplate(client, new Codecs(beans, beans.getBeanClassLoader()), topics, traces, strays);
+        return new TidemarkTemplate(client, new Codecs(beans, beans.getBeanClassLoader()), topics, traces);
     }
 
     @Bean(BeanNames.PREFIX + "tidemarkListeners")
@@ -49,7 +48,10 @@ public final class TidemarkListenerAutoConfiguration {
             ConfigurableListableBeanFactory beans,
             TopicBeans topics,
             Traces traces,
+            ObjectProvider<TidemarkProperties> properties,
+            ConfigurableEnvironment environment,
             ObjectProvider<Consumer<Listener.Builder<?>>> customizers) {
-        return new ListenerContainer(beans, topics, traces, strays, customizers);
+        TidemarkProperties settings = properties.getIfUnique(() -> new TidemarkProperties(environment));
+        return new ListenerContainer(beans, topics, traces, settings.temporaryErrors(), customizers);
     }
 }

@@ -6,6 +6,7 @@ import io.tidemark.spring.PropertyNames.ConfigKey;
 import io.tidemark.spring.PropertyNames.Target;
 import io.tidemark.text.LogText;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
@@ -90,6 +91,16 @@ final class TidemarkProperties {
 
     boolean hasStrictResults() {
         return flag(PropertyNames.MACHINE_STRICT_RESULTS).orElse(false);
+    }
+
+    TemporaryErrors temporaryErrors() {
+        String text = value(PropertyNames.TEMPORARY_ERRORS).orElse("outages").strip();
+        try {
+            return TemporaryErrors.valueOf(text.toUpperCase(Locale.ROOT));
+        } catch (IllegalArgumentException unknown) {
+            throw new InvalidPropertiesException("must be outages, transient or none: "
+                    + PropertyNames.TEMPORARY_ERRORS.property() + "=" + LogText.escape(text));
+        }
     }
 
     private boolean hasAny(Target target) {

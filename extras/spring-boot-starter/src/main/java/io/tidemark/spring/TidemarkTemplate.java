@@ -25,17 +25,13 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.ResolvableType;
 
 /**
- * Encodes and sends values, with the current trace in their headers. Thread-safe.
+ * Encodes and sends values, with the current trace in their headers. A record that already has a
+ * {@code traceparent} keeps it. Thread-safe.
  *
  * <p>If a {@link TidemarkListener} method sends on its own thread, its offset is committed only after these records are
  * stored. In a transactional listener, they are stored with the offset after the method has returned. Their futures
- * then complete at once, with {@link RecordPosition#NO_OFFSET}. On other threads, such a listener must send through its
- * {@link io.tidemark.client.Message}.
- *
- * <p>If the template is called on such a thread from a lambda, an anonymous class or the {@code Async} body of the
- * running method, it throws, and the attempt fails. It cannot trace other sends to the method, such as those of another
- * {@code Async} bean, a method reference or an overloaded method. It sends them outside the transaction, and warns once
- * for each topic.
+ * then complete at once, with {@link RecordPosition#NO_OFFSET}. A send on any other thread is outside the transaction,
+ * so use {@link io.tidemark.client.Message#send} there.
  */
 public final class TidemarkTemplate implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TidemarkTemplate.class);
@@ -48,18 +44,16 @@ public final class TidemarkTemplate implements AutoCloseable {
     private final Codecs codecs;
     private final TopicBeans topicBeans;
     private final Traces traces;
-    private final StraySends strays;
     private final Map<String, Optional<ValueCodec<?>>> topicCodecs = new ConcurrentHashMap<>();
     private final Map<Class<?>, ValueCodec<?>> classCodecs = new ConcurrentHashMap<>();
     private final AtomicLong warnAtNs = new AtomicLong(System.nanoTime());
     private volatile @Nullable Producer producer;
 
-    TidemarkTemplate(Client client, Codecs codecs, TopicBeans topicBeans, Traces traces, StraySends strays) {
+    TidemarkTemplate(Client client, Codecs codecs, TopicBeans topicBeans, Traces traces) {
         this.client = client;
         this.codecs = codecs;
         this.topicBeans = topicBeans;
         this.traces = traces;
-        this.strays = strays;
     }
 
     /**
@@ -84,10 +78,10 @@ public final class TidemarkTemplate implements AutoCloseable {
     public CompletableFuture<RecordPosition> send(ProducerRecord record) {
         var unusedCodec = prepare(record.topic());
         List<RecordHeader> headers = new ArrayList<>();
-        Observation observation = traces.startSend(record.topic(), headers);
+        Observation observation = traces.ofSend(record.topic(), headers).start();
         CompletableFuture<RecordPosition> result;
         try {
-            result = Delivery.send(headers.isEmpty() ? record : record.withHeaders(headers), this::producer, strays);
+            result = Delivery.send(Traces.withTrace(record, headers), this::producer);
         } catch (RuntimeException e) {
             observation.error(e).stop();
             throw e;

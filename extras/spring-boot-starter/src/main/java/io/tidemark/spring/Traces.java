@@ -8,7 +8,9 @@ import io.micrometer.observation.transport.Kind;
 import io.micrometer.observation.transport.ReceiverContext;
 import io.micrometer.observation.transport.SenderContext;
 import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordHeader;
+import io.tidemark.log.RecordHeaders;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -17,12 +19,18 @@ import java.util.function.Supplier;
  * record's headers. Thread-safe.
  */
 record Traces(Supplier<ObservationRegistry> registry) {
-    /** Starts the observation of a send, which adds its headers to the list. */
-    Observation startSend(String topic, List<RecordHeader> headers) {
+    /** Returns the observation of a send, whose start adds its headers to the list. */
+    Observation ofSend(String topic, List<RecordHeader> headers) {
         SenderContext<List<RecordHeader>> context = new SenderContext<>(
                 (carrier, key, value) -> headers.add(new RecordHeader(key, value.getBytes(UTF_8))), Kind.PRODUCER);
         context.setCarrier(headers);
-        return create("send", topic, context).start();
+        return create("send", topic, context);
+    }
+
+    /** A record that already has a trace gets none of the headers, because they belong together. */
+    static ProducerRecord withTrace(ProducerRecord record, List<RecordHeader> trace) {
+        RecordHeaders own = record.headers();
+        return trace.isEmpty() || (own != null && own.contains("traceparent")) ? record : record.withHeaders(trace);
     }
 
     /** Returns the observation of one attempt, which continues the trace of the record's sender. */

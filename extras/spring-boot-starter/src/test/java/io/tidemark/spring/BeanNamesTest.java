@@ -159,7 +159,7 @@ final class BeanNamesTest {
 
     @Test
     void shouldLetATemplateOfThePlainNameReplaceTheStarters() {
-        TidemarkTemplate own = new TidemarkTemplate(null, null, null, null, null);
+        TidemarkTemplate own = new TidemarkTemplate(null, null, null, null);
 
         runner().withBean("tidemarkTemplate", TidemarkTemplate.class, () -> own)
                 .run(context -> assertSame(own, context.getBean(TidemarkTemplate.class)));

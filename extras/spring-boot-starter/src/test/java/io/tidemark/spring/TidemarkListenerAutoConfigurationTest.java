@@ -16,6 +16,7 @@ import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.Message;
 import io.tidemark.client.NewTopic;
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.Topic;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.ValueCodec;
@@ -178,18 +179,14 @@ final class TidemarkListenerAutoConfigurationTest {
 
         @TidemarkListener(topic = "orders", group = "relay", backoff = "1ms", transactional = true)
         void relay(Message<String> message) {
-            Runnable send = switch (message.attempt()) {
-                case 1 -> () -> template.send("receipts", null, "lambda").join();
-                case 2 ->
-                    new Runnable() {
-                        @Override
-                        public void run() {
-                            template.send("receipts", null, "anonymous").join();
-                        }
-                    };
-                default -> () -> message.send(Topic.of("receipts", ValueCodec.utf8()), null, "message");
+            Runnable sends = () -> {
+                template.send("receipts", null, "template" + message.attempt()).join();
+                message.send(Topic.of("receipts", ValueCodec.utf8()), null, "message" + message.attempt());
             };
-            CompletableFuture.runAsync(send).exceptionally(ignored -> null).join();
+            CompletableFuture.runAsync(sends).join();
+            if (message.attempt() == 1) {
+                throw new IllegalStateException("busy");
+            }
         }
 
         @TidemarkListener(topic = "receipts", group = "mail")
@@ -285,7 +282,10 @@ final class TidemarkListenerAutoConfigurationTest {
         }
 
         private static <C> void inject(SenderContext<C> context) {
-            context.getSetter().set(context.getCarrier(), "traceparent", context.getContextualName());
+            var parent = context.getParentObservation();
+            String suffix =
+                    parent == null ? "" : " in " + parent.getContextView().getContextualName();
+            context.getSetter().set(context.getCarrier(), "traceparent", context.getContextualName() + suffix);
         }
 
         private static <C> String extract(ReceiverContext<C> context) {
@@ -329,11 +329,35 @@ final class TidemarkListenerAutoConfigurationTest {
 
     @Test
     @Tag("slow")
-    void shouldFailATransactionalAttemptThatSendsThroughTheTemplateOnAnotherThread() {
-        with(Threads.class).run(context -> {
-            context.getBean(TidemarkTemplate.class).send("orders", null, "a").join();
-            awaitSeen(context, "message");
+    void shouldKeepOnlyMessageSendInTheTransactionAndTheTraceOnAnotherThread() {
+        List<String> parents = new CopyOnWriteArrayList<>();
+        ObservationRegistry registry = ObservationRegistry.create();
+        registry.observationConfig().observationHandler(new Propagation(parents));
+        with(Threads.class).withBean(ObservationRegistry.class, () -> registry).run(context -> {
+            ProducerRecord traced = new ProducerRecord("orders", new byte[0])
+                    .withHeader("empty", null)
+                    .withHeader("long", new byte[300])
+                    .withHeader("traceparent", new byte[] {'x'});
+            context.getBean(TidemarkTemplate.class).send(traced).join();
+
+            awaitSeen(context, "template1", "template2", "message2");
+            assertEquals("process orders after x", parents.get(0));
+            assertTrue(parents.contains("process receipts after send receipts in process orders"), parents::toString);
         });
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldUseAttemptsForAnOutageIfTheListIsOff() {
+        with(Batches.class)
+                .withPropertyValues("tidemark.listener-temporary-errors=none")
+                .run(context -> {
+                    context.getBean(TidemarkTemplate.class)
+                            .send("orders", null, new Order("late", 1))
+                            .join();
+                    context.getBean(ListenerRegistry.class).get("store").start();
+                    awaitSeen(context, "late2");
+                });
     }
 
     @Test
