@@ -308,8 +308,11 @@ final class ActiveController
 
     @Override
     public void topic(TopicState topic) {
-        learn(topic);
-        core.onTopic(topic);
+        // A restored store can have a topic again that an earlier controller has deleted.
+        if (!view.isDeleted(topic.topicId())) {
+            learn(topic);
+            core.onTopic(topic);
+        }
     }
 
     private void learn(TopicState topic) {
@@ -326,7 +329,7 @@ final class ActiveController
     @Override
     public void partition(StoredPartition partition) {
         events.partitionSeen(partition);
-        if (isStarted) {
+        if (isStarted && topics.containsKey(partition.id().topicId())) {
             core.onPartitionState(partition.id(), partition.state(), partition.version());
         }
     }

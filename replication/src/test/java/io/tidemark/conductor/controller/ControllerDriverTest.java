@@ -105,6 +105,20 @@ class ControllerDriverTest {
         assertEquals(moved, node.known(P0));
     }
 
+    @Test
+    void shouldIgnoreADeletedTopicThatARestoreBringsBack() {
+        ControllerNode node = new ControllerNode(cluster, 2);
+        node.topicDeleted(P0.topicId());
+        cluster.await("elected", () -> node.events.contains("elected 1"));
+        cluster.advance(Duration.ofSeconds(1));
+
+        Records.store(cluster, Records.state(ONE, TWO, THREE));
+        cluster.advance(Duration.ofSeconds(1));
+
+        assertEquals(ONE, Records.stored(cluster).leader());
+        assertEquals(List.of("elected 1"), node.events);
+    }
+
     // The leader is still registered, but two processes found it dead: leadership moves at once.
     @Test
     void shouldMoveLeadershipWhenTheLeaderIsProvenDead() {
