@@ -31,6 +31,9 @@ final class CorruptionScenarios {
         scenario.await("all is read", () -> scenario.client.positionOf(0) == 30);
         scenario.corrupt(leader, 10);
         assertTrue(scenario.client.seekBack(0, 10));
+        boolean hasMoved = scenario.cluster.await(
+                2 * SECOND_NS, () -> scenario.record().leader().broker() != leader.id);
+        Scenario.demand("L-02", hasMoved, "a failover that does not wait for the scrubber");
         scenario.awaitOtherLeader(leader);
         scenario.awaitInSync(leader, true);
     }

@@ -62,7 +62,9 @@ final class MutantLoader extends ClassLoader {
         if (compiler == null) {
             throw new IllegalStateException("mutants need the Java compiler; run with a JDK");
         }
-        String source = mutant.applyTo(sourceOf(mutant.path()));
+        // These annotations are not on the class path at run time.
+        String source =
+                mutant.applyTo(sourceOf(mutant.path())).replaceAll("import org.jetbrains.*|@ApiStatus[.]\\w+", "");
         StringWriter problems = new StringWriter();
         if (files == null) {
             files = compiler.getStandardFileManager(null, null, StandardCharsets.UTF_8);

@@ -35,6 +35,10 @@ final class RetentionScenarios {
 
         limit(scenario, bulk, small, BrokerLimits.USUAL);
         electPreferred(bulk);
+        // Delays the handover, so that the consumer asks this leader first.
+        scenario.cutFromCoordination(small);
+        scenario.runFor(SECOND_NS / 10);
+        scenario.cluster.world().scheduler().after(SECOND_NS, () -> scenario.healCoordination(small));
         demand("D-15", bulk.firstRead() == 0, "a consumer gets every record");
         bulk.finish();
     }

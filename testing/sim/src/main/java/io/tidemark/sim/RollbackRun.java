@@ -32,7 +32,7 @@ final class RollbackRun {
     private final Set<Integer> lostPower = new TreeSet<>();
     private final List<SimBroker> absent = new ArrayList<>();
     private SteppedClient client;
-private boolean hasSecondHistory;
+    private boolean hasSecondHistory;
 
     private RollbackRun(Scenario scenario, SplittableRandom random) {
         this.scenario = scenario;
@@ -198,10 +198,10 @@ private boolean hasSecondHistory;
             return;
         }
         if (hasSecondHistory && doubtful > 0 && topic.stateText().contains("that may be committed")) {
-// Only the absent replica knows which of two conflicting tails it has helped to commit.
-return;
-}
-demand("L-20", !isFenced() && topic.exists() && !topic.isHeld(), "resumes without " + absent + ": " + topic);
+            // Only the absent replica knows which of two conflicting tails it has helped to commit.
+            return;
+        }
+        demand("L-20", !isFenced() && topic.exists() && !topic.isHeld(), "resumes without " + absent + ": " + topic);
         if (state.assignment().size() - doubtful >= state.minIsr()) {
             topic.commit(client);
             kept.addAll(topic.acknowledged.keySet());

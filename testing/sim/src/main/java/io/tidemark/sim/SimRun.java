@@ -397,9 +397,9 @@ final class SimRun {
             return "its ISR lacks members: " + record;
         }
         if (record.durability().equals("FSYNCING")) {
-return "its leader has not yet reported the fsync of the ISR: " + record;
-}
-if (record.isLossy() && record.lossFrom() < 0) {
+            return "its leader has not yet reported the fsync of the ISR: " + record;
+        }
+        if (record.isLossy() && record.lossFrom() < 0) {
             return "its leader has not yet reported the first lost offset: " + record;
         }
         for (int broker : record.assignment()) {
