@@ -38,6 +38,14 @@ public interface Listener extends AutoCloseable {
     ListenerStatus status();
 
     /**
+     * Returns how many records wait for a {@linkplain Builder#retryAfter delayed retry} by this member. They are
+     * counted once a second, and the sum over all members is that of the group. Never blocks.
+     */
+    default long waiting() {
+        return 0;
+    }
+
+    /**
      * Begins no further attempt until {@link #resume}, and returns at once. The listener keeps its partitions. A pause
      * lasts through rebalances, and through a stop and a start.
      */
@@ -85,7 +93,7 @@ public interface Listener extends AutoCloseable {
      * @param <T> the type of values
      */
     interface Builder<T> {
-        /** The default number of attempts: 5. */
+        /** The default number of attempts: 5. With {@link #retryAfter}, it is 1. */
         int DEFAULT_ATTEMPTS = 5;
 
         /** The default pause after the first attempt: 200 ms. */
@@ -116,6 +124,25 @@ public interface Listener extends AutoCloseable {
         /** Like {@link #attempts(int, Duration)}, and keeps the count. */
         default Builder<T> backoff(Duration backoff) {
             throw Unimplemented.method(Builder.class, "backoff", this);
+        }
+
+        /**
+         * Tries a failed record once more after each of these delays, while its partition continues. <b>Later records
+         * with its key overtake it.</b> After the last delay it becomes a dead letter. Without dead letters, that delay
+         * repeats. The delays follow the ordinary {@linkplain #attempts(int) attempts}, whose default is then 1.
+         * Temporary errors, final errors and crashes use no delay.
+         *
+         * <p>The record waits in the topic {@code TOPIC.GROUP.tidemark-retry}, which the listener creates, and on which
+         * it needs all rights. So a delay lasts through restarts and rebalances. It is a minimum, by the members' wall
+         * clocks. The handler gets the record with its original position and headers, and alone in its batch.
+         *
+         * <p>A changed delay also applies to the records that are waiting for it. If it is removed, they still get
+         * their attempt, even from a listener without delays.
+         *
+         * @param delays at most 100, each from 1 ms to 365 days. Default: none
+         */
+        default Builder<T> retryAfter(Duration... delays) {
+            throw Unimplemented.method(Builder.class, "retryAfter", this);
         }
 
         /**

@@ -9,7 +9,7 @@ import java.util.List;
  * @param group its consumer group
  * @param state its state
  * @param partitions the partitions that it owns
- * @param failures what it currently fails at, with at most one record of each partition
+ * @param failures what it currently fails at, with at most one record of each partition and of each delay
  * @param handled the number of records whose handler has returned, and whose sends are stored
  * @param deadLetters the number of dead letters that it has stored
  */

@@ -1,6 +1,7 @@
 package io.tidemark.tools;
 
 import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.watchdog.TestDeadline.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -35,6 +36,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -107,6 +109,24 @@ final class GroupCommandsTest {
                 "",
                 CommandRun.of(arguments("consume --topic jobs --group h --timeout 0.1"))
                         .err());
+    }
+
+    @Test
+    void shouldCountWaitingRecordsAndSpareThemInAReset() throws InterruptedException {
+        CountDownLatch failures = new CountDownLatch(10);
+        Listener listener = client.listen(Topic.of("jobs", ValueCodec.utf8()), "g")
+                .transactional()
+                .retryAfter(Duration.ofHours(1))
+                .start(message -> {
+                    failures.countDown();
+                    throw new IOException("down");
+                });
+        failures.await();
+        listener.close();
+
+        assertEquals(2, succeed("group reset-offsets g --to end").size());
+        await("the count", () -> succeed("group describe g").get(0).endsWith(" waiting=10"));
+        assertTrue(succeed("group describe g --json").get(0).contains("\"waiting\":10,\"members\""));
     }
 
     @Test

@@ -132,6 +132,8 @@ public enum MetricName {
             GAUGE, "The high watermark in the last reply minus the position", "group", "topic", "partition"),
     LISTENER_RECORDS_HANDLED(COUNTER, "Records whose handler has returned", "group", "topic"),
     LISTENER_FAILURES(COUNTER, "Failed attempts to handle a record or to store its dead letter", "group", "topic"),
+    LISTENER_RECORDS_DELAYED(COUNTER, "Copies of failed records stored for a retry after a delay", "group", "topic"),
+    LISTENER_RECORDS_WAITING(GAUGE, "Records that wait for such a retry by this member", "group", "topic"),
     LISTENER_DEAD_LETTERS(COUNTER, "Dead letters stored", "group", "topic"),
     LISTENER_BUFFER_USED_BYTES(GAUGE, "Memory of the records that wait for their handler", "group", "topic"),
     LISTENER_STUCK(

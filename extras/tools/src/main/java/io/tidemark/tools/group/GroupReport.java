@@ -8,8 +8,11 @@ import io.tidemark.client.MemberDescription;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.Lag;
+import io.tidemark.client.internal.listener.WaitingRecords;
+import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
+import io.tidemark.tools.system.Machine;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -19,12 +22,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A group's progress in all partitions of the topics that it reads. */
-record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
+record GroupReport(ConsumerGroupDescription group, List<Row> rows, Map<TopicPartition, Long> waiting) {
     private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(5);
 
     /** The log is null while the partition has no leader. {@code recordEnd} is null unless a search has found it. */
@@ -77,7 +81,28 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
             rows.add(new Row(
                     name, at == null ? null : at.offset(), logs.get(name), recordEnds.get(name), owners.get(name)));
         }
-        return new GroupReport(group, rows);
+        return new GroupReport(group, rows, countWaiting(client, rows));
+    }
+
+    /** Counts the records in the retry topics of listeners. The lag would include the markers of transactions. */
+    private static Map<TopicPartition, Long> countWaiting(Client client, List<Row> rows) {
+        Map<TopicPartition, Long> waiting = new HashMap<>();
+        long deadlineNs = Machine.nanoTime() + SEARCH_TIMEOUT.toNanos();
+        for (Row row : rows) {
+            Long lag = row.lag();
+            Long end = row.recordEnd();
+            if (lag != null && RetryTopics.matches(row.name().topic())) {
+                BooleanSupplier isLate = () -> Machine.nanoTime() - deadlineNs > 0;
+                waiting.put(
+                        row.name(),
+                        end == null ? lag : WaitingRecords.count(client::consumer, row.name(), end - lag, end, isLate));
+            }
+        }
+        return waiting;
+    }
+
+    private long totalWaiting() {
+        return waiting.values().stream().mapToLong(Long::longValue).sum();
     }
 
     private static Map<TopicPartition, Lag.Range> unread(ConsumerGroupDescription group, Collection<OffsetRange> logs) {
@@ -108,7 +133,8 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
     void printTable(PrintStream out) {
         out.println("group=" + cell(group.groupId()) + " state=" + group.state() + " generation=" + group.generation()
                 + " coordinator=" + group.coordinator() + " members="
-                + group.members().size() + " lag=" + cell(totalLag()));
+                + group.members().size() + " lag=" + cell(totalLag())
+                + (waiting.isEmpty() ? "" : " waiting=" + totalWaiting()));
         for (MemberDescription member : group.members()) {
             out.println("member=" + cell(member.memberId()) + " instance=" + cell(member.groupInstanceId())
                     + " partitions=" + member.assignment().size());
@@ -139,6 +165,9 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
         json.writeNumberField("generation", group.generation());
         json.writeNumberField("coordinator", group.coordinator());
         json.writeObjectField("lag", totalLag());
+        if (!waiting.isEmpty()) {
+            json.writeNumberField("waiting", totalWaiting());
+        }
         json.writeArrayFieldStart("members");
         for (MemberDescription member : group.members()) {
             json.writeStartObject();
@@ -155,6 +184,9 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows) {
             json.writeObjectField("committed", row.committed());
             json.writeObjectField("end", row.end());
             json.writeObjectField("lag", row.lag());
+            if (waiting.containsKey(row.name())) {
+                json.writeObjectField("waiting", waiting.get(row.name()));
+            }
             json.writeStringField("member", row.member());
             json.writeEndObject();
         }

@@ -5,6 +5,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OffsetAndTimestamp;
+import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.cli.ClientCommand;
 import io.tidemark.tools.cli.KafkaOptions;
@@ -32,7 +33,8 @@ final class GroupResetOffsetsCommand extends ClientCommand implements Runnable {
     @Option(
             names = "--topic",
             paramLabel = "NAME",
-            description = "A topic to reset; repeatable (default: all for which the group has offsets).")
+            description =
+                    "A topic to reset; repeatable (default: all for which the group has offsets, except retry topics).")
     private List<String> topics = new ArrayList<>();
 
     @Option(names = "--partition", paramLabel = "N", description = "The partition to reset (default: all).")
@@ -149,7 +151,11 @@ final class GroupResetOffsetsCommand extends ClientCommand implements Runnable {
 
     private Set<TopicPartition> select(Admin admin, Set<TopicPartition> committed) {
         List<String> names = topics.isEmpty()
-                ? committed.stream().map(TopicPartition::topic).distinct().toList()
+                ? committed.stream()
+                        .map(TopicPartition::topic)
+                        .filter(topic -> !RetryTopics.matches(topic))
+                        .distinct()
+                        .toList()
                 : topics;
         if (names.isEmpty()) {
             throw new CommandFailure("the group has no offsets: group=" + group + "; specify --topic");

@@ -11,6 +11,7 @@ import io.tidemark.client.RecordView;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.RecordBatch;
@@ -104,7 +105,9 @@ final class ChunkReader {
 
     /** Returns false if the poll must throw the failure. */
     private boolean reset(AssignedPartition partition, TidemarkException failure) {
-        final OffsetReset policy = config.autoOffsetReset();
+        // Whatever is left in a retry topic still waits for its group.
+        final OffsetReset policy =
+                RetryTopics.matches(partition.topic()) ? OffsetReset.EARLIEST : config.autoOffsetReset();
         final boolean resets = policy == OffsetReset.EARLIEST || policy == OffsetReset.LATEST;
         if (resets && failure instanceof OffsetOutOfRangeException) {
             partition.failure(failure);

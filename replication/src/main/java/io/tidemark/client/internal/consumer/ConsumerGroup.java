@@ -88,6 +88,7 @@ final class ConsumerGroup {
         mustJoin |= !names.equals(topics);
         topics = names;
         listener = newListener;
+        positions.onSubscribed(newListener);
     }
 
     void unsubscribe() {

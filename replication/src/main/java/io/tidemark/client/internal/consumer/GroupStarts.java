@@ -9,6 +9,7 @@ import io.tidemark.client.internal.agent.EpochSearch;
 import io.tidemark.client.internal.agent.GroupRequests;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
@@ -101,6 +102,7 @@ final class GroupStarts {
 
     /** Forgets the subscription. */
     void clear() {
+        member = Membership.NONE;
         initial.clear();
         unchecked.clear();
     }
@@ -117,13 +119,16 @@ final class GroupStarts {
     /** Returns whether a partition without a committed offset must wait for {@link #commit}. */
     boolean isNeeded(TopicPartition name) {
         final TopicDescription topic = context.metadata().view().topic(name.topic());
-        return initial.containsKey(name.topic())
-                && (policy == OffsetReset.LATEST || topic == null || isNew(name, topic.topicId()));
+        // The offsets of a retry topic tell a later listener without delays that it must read it.
+        return (RetryTopics.matches(name.topic()) && !member.equals(Membership.NONE))
+                || (initial.containsKey(name.topic())
+                        && (policy == OffsetReset.LATEST || topic == null || isNew(name, topic.topicId())));
     }
 
     private boolean isNew(TopicPartition name, UUID topicId) {
         final TopicDescription first = initial.getOrDefault(name.topic(), ALL_NEW);
-        return !first.topicId().equals(topicId)
+        return RetryTopics.matches(name.topic())
+                || !first.topicId().equals(topicId)
                 || name.partition() >= first.partitions().size();
     }
 

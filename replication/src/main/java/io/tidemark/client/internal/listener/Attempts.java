@@ -68,7 +68,23 @@ final class Attempts<T> {
             throws IOException {
         final byte[] bytes = record.value();
         final T value = bytes == null ? null : handling.codec().decode(bytes);
+        if (settings.stage() > 0) {
+            final History history = History.of(record, settings);
+            return new DecodedMessage<>(
+                    history.original(), value, history.attempts() + attempt, settings.isTransactional(), first);
+        }
         return new DecodedMessage<>(record, value, attempt, settings.isTransactional(), first);
+    }
+
+    /** Takes the error of a failed attempt if its record must now wait for a delay. Otherwise returns null. */
+    @Nullable
+    Throwable takeErrorToDelay(int attempt) {
+        if (size > 1 || cause != Retry.Cause.HANDLER || !settings.delaysAfter(attempt)) {
+            return null;
+        }
+        final Throwable taken = error;
+        error = null;
+        return taken;
     }
 
     /** Returns the number of records in the last attempt. */

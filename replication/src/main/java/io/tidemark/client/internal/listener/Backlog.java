@@ -3,7 +3,9 @@ package io.tidemark.client.internal.listener;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.GroupPositions;
+import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.client.internal.support.RecordSizes;
@@ -22,7 +24,11 @@ final class Backlog {
     /** A halved size doubles after about this many batches, because each try of a larger one may cost a timeout. */
     private static final long BATCHES_PER_SIZE = 32;
 
+    /** Records that wait for a delay must leave the memory to those that can run. */
+    private static final long COPIES_BYTES_MAX = 64 * 1024;
+
     private final TopicPartition name;
+    private final Turn.Context context;
     private final ListenerSettings settings;
 
     /** The records after those of the turn. A turn takes the whole list, because filling a young one is faster. */
@@ -49,14 +55,48 @@ final class Backlog {
     /** Null until the committed offset's metadata is read. The partition gets no turn or commit before that. */
     private @Nullable CrashSearch search;
 
-    Backlog(TopicPartition name, ListenerSettings settings) {
+    /** The first copy of a partition of the retry topic, and the position and attempts of its original. */
+    private record Head(long offset, long dueNs, RecordPosition origin, int attempts) {}
+
+    private volatile @Nullable Head head;
+    private volatile long finishedBelow;
+
+    Backlog(TopicPartition name, Turn.Context shared) {
         this.name = name;
-        this.settings = settings;
+        this.context = shared.forPartition(name);
+        this.settings = context.settings();
         this.splitSize = settings.batchSize();
     }
 
     TopicPartition name() {
         return name;
+    }
+
+    /** Returns whether this is a partition of the retry topic. */
+    boolean holdsCopies() {
+        return settings.stage() > 0;
+    }
+
+    /** Returns the offset after the last record that this listener has finished, or 0. */
+    long finishedBelow() {
+        return finishedBelow;
+    }
+
+    /** Describes a retry by the position that the handler sees. Thread-safe. */
+    ListenerStatus.Failure asFailure(Retry failed, long nowNs) {
+        final int attempts = failed.attempts() + failed.outages();
+        final boolean isStuck = failed.isStuck(settings, nowNs);
+        final Head copy = head;
+        if (copy != null) {
+            return new ListenerStatus.Failure(
+                    copy.origin.partition(), copy.origin.offset(), copy.attempts + attempts, failed.error(), isStuck);
+        }
+        return new ListenerStatus.Failure(
+                holdsCopies() ? -1 : name.partition(),
+                holdsCopies() ? -1 : failed.offset(),
+                attempts,
+                failed.error(),
+                isStuck);
     }
 
     long bytes() {
@@ -142,8 +182,30 @@ final class Backlog {
     }
 
     boolean isBackingOff(long nowNs) {
+        return waitNs(nowNs) > 0;
+    }
+
+    /** Returns how long the first record must still wait for its backoff or its delay. */
+    long waitNs(long nowNs) {
         final Retry waiting = retry;
-        return waiting != null && !Deadlines.passed(nowNs, waiting.dueNs());
+        final long backoffNs = waiting == null ? 0 : Deadlines.left(nowNs, waiting.dueNs());
+        return holdsCopies() ? Math.max(backoffNs, delayNs(nowNs)) : backoffNs;
+    }
+
+    private long delayNs(long nowNs) {
+        Head copy = head;
+        if (turn == null
+                && !records.isEmpty()
+                && (copy == null || copy.offset != records.get(0).offset())) {
+            final ConsumedRecord first = records.get(0);
+            final History history = History.of(first, settings);
+            final ConsumedRecord original = history.original();
+            final RecordPosition origin = new RecordPosition(original.topic(), original.partition(), original.offset());
+            copy = new Head(first.offset(), context.retries().dueNs(first), origin, history.attempts());
+            head = copy;
+            finishedBelow = Math.min(finishedBelow, first.offset());
+        }
+        return copy == null ? 0 : Deadlines.left(nowNs, copy.dueNs);
     }
 
     boolean isReady(long nowNs) {
@@ -157,7 +219,7 @@ final class Backlog {
 
     /** Records behind a failing one would only take memory from the other partitions. */
     boolean hasEnough(long bytesMax) {
-        return bytes >= bytesMax || (bytes > 0 && retry != null);
+        return bytes >= bytesMax || (bytes > 0 && retry != null) || (bytes >= COPIES_BYTES_MAX && holdsCopies());
     }
 
     void pause(Consumer consumer, boolean value) {
@@ -189,6 +251,8 @@ final class Backlog {
         search = settings.deadLetters() == null ? new CrashSearch(settings, null, 0) : null;
         isPaused = false;
         readFailure = null;
+        head = null;
+        finishedBelow = 0;
     }
 
     /**
@@ -225,7 +289,7 @@ final class Backlog {
     }
 
     /** Begins a turn. A transactional listener passes its consumer's positions. */
-    Turn beginTurn(Turn.Context context, @Nullable GroupPositions positions, long nowNs) {
+    Turn beginTurn(@Nullable GroupPositions positions, long nowNs) {
         final CrashSearch marks = Objects.requireNonNull(search);
         final List<ConsumedRecord> taken = take(marks, nowNs);
         final long last = taken.isEmpty() ? -1 : taken.get(taken.size() - 1).offset();
@@ -258,7 +322,7 @@ final class Backlog {
             final Retry waiting = retry;
             final boolean isAlone = waiting != null && (waiting.attempts() > 0 || !isHalved());
             final int splitMax = offset < splitBelow ? splitSize : Integer.MAX_VALUE;
-            final int count = isAlone ? 1 : Math.min(splitMax, marks.recordsMax(offset, nowNs));
+            final int count = isAlone ? 1 : due(Math.min(splitMax, marks.recordsMax(offset, nowNs)));
             if (count < records.size()) {
                 final List<ConsumedRecord> first = new ArrayList<>(records.subList(0, count));
                 records.subList(0, count).clear();
@@ -270,6 +334,15 @@ final class Backlog {
         records = new ArrayList<>();
         turnBytes = bytes;
         return all;
+    }
+
+    /** Returns how many of the first records need not wait. The first is known to be due. */
+    private int due(int countMax) {
+        int count = holdsCopies() ? 1 : countMax;
+        while (count < Math.min(countMax, records.size()) && context.retries().waitNs(records.get(count)) == 0) {
+            count++;
+        }
+        return count;
     }
 
     /** Applies the outcome of a turn that has ended. */
@@ -286,7 +359,17 @@ final class Backlog {
         bytes += unfinished.stream().mapToLong(RecordSizes::of).sum() - turnBytes;
         if (finished > 0) {
             retry = null;
-            report.onFinished(ended.records().get(0), finished, ended.isDeadLetter() ? previous : null, nowNs);
+            finishedBelow = ended.records().get(finished - 1).offset() + 1;
+            final List<Turn.Delayed> stored = ended.sendFailure() == null ? ended.delayed() : List.of();
+            stored.forEach(delayed -> report.onDelayed(delayed, settings, nowNs));
+            report.onFinished(
+                    ended.records().get(0), finished - stored.size(), ended.isDeadLetter() ? previous : null, nowNs);
+        }
+        final Retry delayed =
+                ended.delayed().isEmpty() ? null : ended.delayed().get(0).retry();
+        if (delayed != null) {
+            // A record has failed alone, so the size was not the cause.
+            resizeBatches(settings.batchSize());
         }
         final Throwable sendFailure = ended.sendFailure();
         final Attempts<?> attempts = ended.attempts();
@@ -297,7 +380,11 @@ final class Backlog {
         if (sendFailure != null && !unfinished.isEmpty()) {
             final boolean isRejected =
                     ended.hasSent() && !ended.isDeadLetter() && Outputs.isRejectedRecord(sendFailure);
-            if (isRejected && ended.records().size() > 1) {
+            if (delayed != null && delayed.offset() == unfinished.get(0).offset()) {
+                // Only the copy is tried again, because the handler would run before its delay.
+                retry = delayed;
+                fail(Retry.Cause.OUTAGE, sendFailure, ended, report, nowNs);
+            } else if (isRejected && ended.records().size() > 1) {
                 // Each record gets its own turn, and none uses an attempt yet.
                 splitBelow = ended.lastOffset() + 1;
                 splitSize = 1;

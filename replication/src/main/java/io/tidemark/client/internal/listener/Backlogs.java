@@ -56,7 +56,7 @@ final class Backlogs implements RecordHandler {
     private final Isolation isolation;
 
     /** Also has revoked partitions, whose abandoned turn must end before they get another. Any thread may read it. */
-    private final Map<Integer, Backlog> known = new ConcurrentHashMap<>();
+    private final Map<TopicPartition, Backlog> known = new ConcurrentHashMap<>();
 
     /** Any thread may read it. */
     private volatile List<Backlog> assigned = List.of();
@@ -125,7 +125,7 @@ final class Backlogs implements RecordHandler {
         owner.resume(partitions);
         consumer = owner;
         assigned = partitions.stream()
-                .map(name -> known.computeIfAbsent(name.partition(), number -> new Backlog(name, settings)))
+                .map(name -> known.computeIfAbsent(name, key -> new Backlog(name, context)))
                 .toList();
         assigned.forEach(Backlog::onAssigned);
         final Set<Backlog> kept = new HashSet<>(assigned);
@@ -139,10 +139,10 @@ final class Backlogs implements RecordHandler {
         }
         final Consumer owner = Objects.requireNonNull(consumer);
         final List<TopicPartition> names = owner.groupPositions().offsets().keySet().stream()
-                .filter(name -> get(name.partition()).needsCommitted())
+                .filter(name -> get(name).needsCommitted())
                 .toList();
         final Map<TopicPartition, OffsetAndMetadata> offsets = names.isEmpty() ? Map.of() : owner.committed(names);
-        names.forEach(name -> get(name.partition()).onCommittedRead(offsets.get(name), report, nowNs));
+        names.forEach(name -> get(name).onCommittedRead(offsets.get(name), report, nowNs));
     }
 
     /** Stops the turns after their current records. Returns whether all have ended. */
@@ -166,7 +166,7 @@ final class Backlogs implements RecordHandler {
         return interrupted;
     }
 
-    Backlog get(int partition) {
+    Backlog get(TopicPartition partition) {
         return Objects.requireNonNull(known.get(partition));
     }
 
@@ -176,8 +176,10 @@ final class Backlogs implements RecordHandler {
             throw new FullException();
         }
         Backlog backlog = last;
-        if (backlog == null || backlog.name().partition() != record.partition()) {
-            backlog = get(record.partition());
+        if (backlog == null
+                || backlog.name().partition() != record.partition()
+                || !backlog.name().topic().equals(record.topic())) {
+            backlog = get(new TopicPartition(record.topic(), record.partition()));
             last = backlog;
         }
         final boolean wasEmpty = backlog.isEmpty();
@@ -193,7 +195,7 @@ final class Backlogs implements RecordHandler {
 
     @Override
     public void onMarker(String topic, int partition, long offset) {
-        get(partition).onMarker();
+        get(new TopicPartition(topic, partition)).onMarker();
     }
 
     /** A worker that would be idle may have one record above the share, so that large records stop no other worker. */
@@ -289,7 +291,7 @@ final class Backlogs implements RecordHandler {
                 if (positions == null && settings.isTransactional()) {
                     positions = Objects.requireNonNull(consumer).groupPositions();
                 }
-                submit(backlog.name(), backlog.beginTurn(context, positions, nowNs));
+                submit(backlog.name(), backlog.beginTurn(positions, nowNs));
                 next = index + 1;
                 free--;
             }
@@ -329,8 +331,8 @@ final class Backlogs implements RecordHandler {
             if (backlog.turn() != null || backlog.isReady(nowNs)) {
                 busy++;
                 waitNs = Math.min(waitNs, SLICE_NS);
-            } else if (retry != null && backlog.isBackingOff(nowNs)) {
-                waitNs = Math.min(waitNs, Deadlines.left(nowNs, retry.dueNs()));
+            } else if (backlog.isBackingOff(nowNs)) {
+                waitNs = Math.min(waitNs, backlog.waitNs(nowNs));
             } else if (retry != null) {
                 forgetPassedRetry(backlog, retry, nowNs);
             }

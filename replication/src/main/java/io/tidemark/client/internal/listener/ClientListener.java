@@ -72,11 +72,19 @@ final class ClientListener {
 
     ListenerStatus status() {
         final long nowNs = owner.clock().nanoTime();
-        return report.status(backlogs().assigned(), backlogs().overdue(nowNs), nowNs);
+        return report.status(
+                backlogs().assigned(),
+                backlogs().overdue(nowNs),
+                dispatcher.retries().denial(),
+                nowNs);
+    }
+
+    long waiting() {
+        return dispatcher.retries().waiting();
     }
 
     void addMetrics(SnapshotBuilder snapshot) {
-        report.addMetrics(snapshot, status());
+        report.addMetrics(snapshot, status(), waiting());
     }
 
     void close() {

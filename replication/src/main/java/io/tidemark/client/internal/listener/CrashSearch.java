@@ -67,7 +67,8 @@ final class CrashSearch {
     Retry retryAt(long offset, long nowNs) {
         final Throwable error = new IllegalStateException("the process ended or lost its partition during an attempt:"
                 + " times=" + crashes + "; look for the cause in its log, such as a lack of memory");
-        return Retry.of(offset, crashes, error, crashes >= Math.max(2, settings.attempts()), nowNs);
+        final int attempts = settings.attempts() + settings.delaysMs().size();
+        return Retry.of(offset, crashes, error, crashes >= Math.max(2, attempts), nowNs);
     }
 
     /** Returns the most records for a turn that starts at this offset. */

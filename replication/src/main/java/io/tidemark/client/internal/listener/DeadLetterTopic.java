@@ -27,6 +27,10 @@ final class DeadLetterTopic {
     /** Covers the header of a batch, and the longest origin and error. */
     private static final int MARGIN_BYTES = 16 * 1024;
 
+    /** With these, a topic accepts every copy and deletes none. */
+    static final Map<String, String> SETTINGS =
+            Map.of("cleanup.policy", "none", SIZE_LIMIT, Integer.toString(BatchLimit.HIGHEST_BYTES));
+
     private final Admin admin;
     private final ListenerSettings settings;
 
@@ -39,7 +43,9 @@ final class DeadLetterTopic {
     }
 
     /** Returns the record to send. Blocks for the first dead letter, and after a failed one. */
-    ProducerRecord letterOf(ConsumedRecord record, Retry retry) {
+    ProducerRecord letterOf(ConsumedRecord failed, Retry retry) {
+        final History history = History.of(failed, settings);
+        final ConsumedRecord record = history.original();
         final String name = Objects.requireNonNull(settings.deadLetters());
         if (partitions == 0 || retry.outages() > 0) {
             final TopicDescription topic = describeOrCreate(name, record);
@@ -59,7 +65,7 @@ final class DeadLetterTopic {
                         record.offset(),
                         record.timestamp(),
                         settings.group(),
-                        retry.attempts(),
+                        history.attempts() + retry.attempts(),
                         error)
                 .toHeaders());
     }
@@ -88,18 +94,19 @@ final class DeadLetterTopic {
         try {
             return admin.describeTopic(name);
         } catch (UnknownTopicException missing) {
-            admin.createTopic(NewTopic.builder(name)
-                    .partitions(1)
-                    .durability(admin.describeTopic(record.topic())
-                            .partitions()
-                            .get(0)
-                            .durability())
-                    .setting("cleanup.policy", "none")
-                    .setting(SIZE_LIMIT, Integer.toString(BatchLimit.HIGHEST_BYTES))
-                    .ifNotExists()
-                    .build());
+            admin.createTopic(
+                    forCopies(admin, name, record.topic()).partitions(1).build());
             return admin.describeTopic(name);
         }
+    }
+
+    /** Describes a topic for copies of the records of another. */
+    static NewTopic.Builder forCopies(Admin admin, String name, String source) {
+        final NewTopic.Builder topic = NewTopic.builder(name)
+                .durability(admin.describeTopic(source).partitions().get(0).durability())
+                .ifNotExists();
+        SETTINGS.forEach(topic::setting);
+        return topic;
     }
 
     private void raiseLimit(TopicDescription topic, long bytes) {

@@ -1,14 +1,15 @@
 package io.tidemark.client.internal.listener;
 
+import io.tidemark.client.Admin;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.Consumer;
-import io.tidemark.client.ConsumerRebalanceListener;
 import io.tidemark.client.MissedTombstonesException;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.WakeupException;
 import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Runner;
@@ -26,9 +27,10 @@ import org.jspecify.annotations.Nullable;
  * membership. After an unexpected error, such as a lack of memory, it joins again and continues at the committed
  * offsets. Only that thread uses this class, except where noted.
  */
-final class Dispatcher implements ConsumerRebalanceListener {
+final class Dispatcher implements RetryTopics.Watcher {
     private static final long POLL_MAX_NS = TimeUnit.SECONDS.toNanos(1);
     private static final long LAST_COMMIT_NS = TimeUnit.SECONDS.toNanos(5);
+    private static final long CREATION_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long REJOIN_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** Keeps a failure that every poll throws at once from using a whole processor. */
@@ -41,6 +43,7 @@ final class Dispatcher implements ConsumerRebalanceListener {
     private final Outputs outputs;
     private final Backlogs backlogs;
     private final Commits commits;
+    private final RetryTopic retries;
     private volatile Consumer consumer;
     private volatile @Nullable Thread thread;
 
@@ -61,10 +64,14 @@ final class Dispatcher implements ConsumerRebalanceListener {
         this.clock = owner.clock();
         this.report = report;
         this.outputs = new Outputs(owner.client()::producer);
-        final DeadLetterTopic deadLetters = new DeadLetterTopic(owner.client().admin(), settings);
+        final Admin admin = owner.client().admin();
+        final DeadLetterTopic deadLetters = new DeadLetterTopic(admin, settings);
         this.commits = new Commits(report, clock.nanoTime());
+        final WaitingRecords waiting = new WaitingRecords(
+                admin, owner.client()::consumer, settings, () -> backlogs().assigned());
+        this.retries = new RetryTopic(admin, owner.clocks(), settings, waiting);
         this.backlogs = new Backlogs(
-                new Turn.Context(settings, handling, outputs, deadLetters, this::signal),
+                new Turn.Context(settings, handling, outputs, deadLetters, retries, this::signal),
                 executor,
                 report,
                 commits,
@@ -75,6 +82,16 @@ final class Dispatcher implements ConsumerRebalanceListener {
     /** Thread-safe. */
     Backlogs backlogs() {
         return backlogs;
+    }
+
+    /** Thread-safe. */
+    RetryTopic retries() {
+        return retries;
+    }
+
+    @Override
+    public void onRetryTopic(String name) {
+        retries.onSeen(name);
     }
 
     /** Thread-safe. */
@@ -105,9 +122,10 @@ final class Dispatcher implements ConsumerRebalanceListener {
                 if (failure != null) {
                     rejoin(failure);
                 }
-                consumer.subscribe(List.of(settings.topic()), this);
+                awaitRetryTopic();
                 while (!isClosing) {
                     runner.step();
+                    subscribe();
                     step();
                 }
                 release(true);
@@ -122,6 +140,24 @@ final class Dispatcher implements ConsumerRebalanceListener {
                 Thread.interrupted();
                 LockSupport.parkNanos(REJOIN_PAUSE_NS);
             }
+        }
+    }
+
+    /** Saves the group a second rebalance at its first start. */
+    private void awaitRetryTopic() {
+        final long deadlineNs = Deadlines.after(clock.nanoTime(), CREATION_NS);
+        while (retries.tick()
+                && retries.isBeingCreated()
+                && !isClosing
+                && !Deadlines.passed(clock.nanoTime(), deadlineNs)) {
+            LockSupport.parkNanos(FAILURE_PAUSE_NS);
+        }
+    }
+
+    private void subscribe() {
+        final int topics = retries.tick() ? 2 : 1;
+        if (consumer.subscription().size() != topics) {
+            consumer.subscribe(List.of(settings.topic(), retries.name()).subList(0, topics), this);
         }
     }
 
@@ -182,19 +218,19 @@ final class Dispatcher implements ConsumerRebalanceListener {
         } catch (ClientClosedException e) {
             throw e;
         } catch (OffsetOutOfRangeException e) {
-            halt(e.partition(), e);
+            halt(e.topic(), e.partition(), e);
         } catch (RecordsLostException e) {
-            halt(e.partition(), e);
+            halt(e.topic(), e.partition(), e);
         } catch (MissedTombstonesException e) {
-            halt(e.partition(), e);
+            halt(e.topic(), e.partition(), e);
         } catch (TidemarkException | MissingCodecException e) {
             report.onPollFailed(e, clock.nanoTime());
         }
         return -1;
     }
 
-    private void halt(int partition, TidemarkException failure) {
-        final Backlog backlog = backlogs.get(partition);
+    private void halt(String topic, int partition, TidemarkException failure) {
+        final Backlog backlog = backlogs.get(new TopicPartition(topic, partition));
         backlog.onReadFailed(failure);
         backlog.pause(consumer, true);
         report.onHalted(backlog.name(), failure, clock.nanoTime());
@@ -251,5 +287,6 @@ final class Dispatcher implements ConsumerRebalanceListener {
         backlogs.revoke(clock.nanoTime());
         consumer.closeWithoutCommit();
         outputs.close();
+        retries.close();
     }
 }

@@ -18,6 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks and collects the settings of a listener. Not thread-safe. */
@@ -26,6 +27,8 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
     private static final int BATCH_SIZE_MAX = 100_000;
     private static final Duration STOP_TIMEOUT_MAX = Duration.ofHours(1);
     private static final int POLL_RECORDS = 2000;
+    private static final int DELAYS_MAX = 100;
+    private static final Duration DELAY_MAX = Duration.ofDays(365);
 
     /** What a rebalance may take besides the wait for handlers. */
     private static final Duration REBALANCE_MARGIN = Duration.ofSeconds(30);
@@ -36,7 +39,8 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
     private final List<ErrorRules.Rule> rules = new ArrayList<>();
     private boolean starts = true;
     private int workers = 1;
-    private int attempts = DEFAULT_ATTEMPTS;
+    private @Nullable Integer attempts;
+    private List<Long> delaysMs = List.of();
     private Duration backoff = DEFAULT_BACKOFF;
     private @Nullable String deadLetters;
     private boolean isTransactional;
@@ -64,21 +68,33 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
 
     @Override
     public Listener.Builder<T> attempts(int count, Duration firstBackoff) {
+        return attempts(count).backoff(firstBackoff);
+    }
+
+    @Override
+    public Listener.Builder<T> attempts(int count) {
         require(count >= 1, "attempts=" + count + ", allowed: 1 or more");
-        require(!firstBackoff.isNegative(), "backoff=" + firstBackoff + ", allowed: zero or more");
         attempts = count;
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> backoff(Duration firstBackoff) {
+        require(!firstBackoff.isNegative(), "backoff=" + firstBackoff + ", allowed: zero or more");
         backoff = firstBackoff;
         return this;
     }
 
     @Override
-    public Listener.Builder<T> attempts(int count) {
-        return attempts(count, backoff);
-    }
-
-    @Override
-    public Listener.Builder<T> backoff(Duration firstBackoff) {
-        return attempts(attempts, firstBackoff);
+    public Listener.Builder<T> retryAfter(Duration... delays) {
+        require(delays.length <= DELAYS_MAX, "delays=" + delays.length + ", allowed: at most " + DELAYS_MAX);
+        for (Duration delay : delays) {
+            require(
+                    !delay.isNegative() && delay.compareTo(DELAY_MAX) <= 0 && delay.toMillis() > 0,
+                    "retryAfter=" + delay + ", allowed: 1 ms to 365 days");
+        }
+        delaysMs = Stream.of(delays).map(Duration::toMillis).toList();
+        return this;
     }
 
     @Override
@@ -154,6 +170,10 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
     public Listener startBatches(int sizeMax, BatchHandler<T> handler) {
         Objects.requireNonNull(handler, "handler");
         require(sizeMax >= 1 && sizeMax <= BATCH_SIZE_MAX, "batch=" + sizeMax + ", allowed: 1 to " + BATCH_SIZE_MAX);
+        // The copy of an aborted transaction would be handled as well as its original.
+        require(
+                delaysMs.isEmpty() || !isTransactional || consumer.isolationLevel() == IsolationLevel.READ_COMMITTED,
+                "isolationLevel=READ_UNCOMMITTED, allowed with transactions and retryAfter: READ_COMMITTED");
         // The group must wait for a rebalance as long as this member waits for its handlers.
         final Duration pollInterval =
                 Collections.max(List.of(consumer.maxPollInterval(), stopTimeout.plus(REBALANCE_MARGIN)));
@@ -161,7 +181,7 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
                 topic.name(),
                 group,
                 workers,
-                attempts,
+                Objects.requireNonNullElse(attempts, delaysMs.isEmpty() ? DEFAULT_ATTEMPTS : 1),
                 Deadlines.durationNs(backoff),
                 deadLetters,
                 isTransactional,
@@ -169,7 +189,9 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
                 stopTimeout.toNanos(),
                 Deadlines.durationNs(consumer.maxPollInterval()),
                 sizeMax,
-                consumer.toBuilder().maxPollInterval(pollInterval).build());
+                consumer.toBuilder().maxPollInterval(pollInterval).build(),
+                delaysMs,
+                0);
         final Handling<T> handling =
                 new Handling<>(topic.codec(), handler, new ErrorRules(List.copyOf(rules)), new AtomicBoolean());
         final Listener listener = new ListenerControl(owner, settings, handling);

@@ -31,6 +31,12 @@ final class ListenerControl implements Listener {
     }
 
     @Override
+    public long waiting() {
+        final ClientListener started = latest;
+        return started == null ? 0 : started.waiting();
+    }
+
+    @Override
     public void pause() {
         handling.isPaused().set(true);
     }

@@ -52,6 +52,7 @@ final class ListenerReport {
     private final ListenerSettings settings;
     private final Counter handled = new Counter();
     private final Counter deadLetters = new Counter();
+    private final Counter delayed = new Counter();
     private final Counter failures = new Counter();
     private volatile long usedBytes;
     private volatile boolean isMember;
@@ -82,20 +83,26 @@ final class ListenerReport {
             return;
         }
         deadLetters.add(count);
-        final String details = record(first.partition(), dead) + ", deadLetters=" + settings.deadLetters()
-                + traceId(first) + ", error=" + LogText.escape(dead.finalError());
+        final String details = record(first, dead) + ", deadLetters=" + settings.deadLetters() + traceId(first)
+                + ", error=" + LogText.escape(dead.finalError());
         warn("a record became a dead letter", details, null, nowNs);
     }
 
     /** Logs the first failure of a record, and then ever fewer of them. After a crash, it is not read yet. */
     void onFailed(TopicPartition name, Retry retry, @Nullable ConsumedRecord failed, long nowNs) {
+        if (retry.isDelayed() && retry.outages() == 0) {
+            // It is reported once its copy is stored.
+            return;
+        }
         failures.add(1);
         final int count = retry.outages() > 0 ? retry.outages() : retry.attempts();
         final boolean isStuck = retry.isStuck(settings, nowNs);
         if (count > 1 && !(isStuck && (count == settings.attempts() || Integer.bitCount(count) == 1))) {
             return;
         }
-        final String details = record(name.partition(), retry) + traceId(failed);
+        final String details = failed == null
+                ? position(name) + ", offset=" + retry.offset() + ", attempts=" + retry.attempts()
+                : record(failed, retry) + traceId(failed);
         if (retry.outages() > 0) {
             warn("the listener cannot finish a record, and keeps trying", details, retry.error(), nowNs);
         } else if (isStuck) {
@@ -103,6 +110,21 @@ final class ListenerReport {
             warn("a partition is stuck at a record that keeps failing", details + advice, retry.error(), nowNs);
         } else {
             warn("a record has failed", details, retry.error(), nowNs);
+        }
+    }
+
+    void onDelayed(Turn.Delayed failed, ListenerSettings stage, long nowNs) {
+        failures.add(1);
+        delayed.add(1);
+        // These warnings must leave room for those about dead letters.
+        if (lines < LINES_PER_PERIOD / 2 || Deadlines.passed(nowNs, periodEndNs)) {
+            final String details = record(failed.record(), failed.retry()) + ", delayMs="
+                    + stage.delaysMs().get(stage.nextDelay()) + traceId(failed.record());
+            warn(
+                    "a record has failed, and is tried again after a delay",
+                    details,
+                    failed.retry().error(),
+                    nowNs);
         }
     }
 
@@ -120,8 +142,15 @@ final class ListenerReport {
         warn("a partition is stuck in an attempt", details, failure.error(), nowNs);
     }
 
-    private static String record(int partition, Retry retry) {
-        return ", partition=" + partition + ", offset=" + retry.offset() + ", attempts=" + retry.attempts();
+    private String record(ConsumedRecord record, Retry retry) {
+        final History history = History.of(record, settings);
+        return ", partition=" + history.original().partition() + ", offset="
+                + history.original().offset() + ", attempts=" + (history.attempts() + retry.attempts());
+    }
+
+    private String position(TopicPartition name) {
+        return (name.topic().equals(settings.topic()) ? "" : ", retryTopic=" + name.topic()) + ", partition="
+                + name.partition();
     }
 
     /** The dispatcher's thread is in no trace, so the id comes from the record's W3C header. */
@@ -132,7 +161,7 @@ final class ListenerReport {
     }
 
     void onHalted(TopicPartition name, TidemarkException failure, long nowNs) {
-        final String details = ", partition=" + name.partition() + "; to continue after the missing records, set"
+        final String details = position(name) + "; to continue after the missing records, set"
                 + " autoOffsetReset, or close the group's listeners and run 'tidemark group reset-offsets'";
         warn("a partition is stuck because records are missing", details, failure, nowNs);
     }
@@ -229,17 +258,16 @@ final class ListenerReport {
         return text.toString();
     }
 
-    ListenerStatus status(List<Backlog> assigned, List<ListenerStatus.Failure> overdue, long nowNs) {
+    ListenerStatus status(
+            List<Backlog> assigned, List<ListenerStatus.Failure> overdue, @Nullable Throwable retryDenial, long nowNs) {
         final List<ListenerStatus.Failure> current = new ArrayList<>(overdue);
         for (Backlog backlog : assigned) {
-            final int partition = backlog.name().partition();
             final Retry retry = backlog.retry();
-            if (retry != null && overdue.stream().noneMatch(failure -> failure.partition() == partition)) {
-                final int attempts = retry.attempts() + retry.outages();
-                current.add(new ListenerStatus.Failure(
-                        partition, retry.offset(), attempts, retry.error(), retry.isStuck(settings, nowNs)));
+            final Turn turn = backlog.turn();
+            if (retry != null && (turn == null || !turn.isOverdue(nowNs))) {
+                current.add(backlog.asFailure(retry, nowNs));
             }
-            addFailure(current, partition, backlog.readFailure());
+            addFailure(current, backlog.holdsCopies() ? -1 : backlog.name().partition(), backlog.readFailure());
         }
         final boolean isOver = hasEnded;
         final Seen seen = isOver ? null : currentPollFailure(nowNs);
@@ -247,6 +275,7 @@ final class ListenerReport {
             current.add(new ListenerStatus.Failure(-1, -1, 0, seen.error, seen.hasLasted()));
         }
         addFailure(current, -1, isOver ? endFailure : commitFailure);
+        addFailure(current, -1, isOver ? null : retryDenial);
         final ListenerStatus.State state;
         if (isOver) {
             state = endFailure == null ? ListenerStatus.State.CLOSED : ListenerStatus.State.FAILED;
@@ -260,6 +289,7 @@ final class ListenerReport {
                 settings.group(),
                 state,
                 assigned.stream()
+                        .filter(backlog -> !backlog.holdsCopies())
                         .map(backlog -> backlog.name().partition())
                         .sorted()
                         .toList(),
@@ -274,10 +304,12 @@ final class ListenerReport {
         }
     }
 
-    void addMetrics(SnapshotBuilder snapshot, ListenerStatus status) {
+    void addMetrics(SnapshotBuilder snapshot, ListenerStatus status, long waiting) {
         final Object[] labels = {settings.group(), settings.topic()};
         snapshot.add(MetricName.LISTENER_RECORDS_HANDLED, status.handled(), labels);
         snapshot.add(MetricName.LISTENER_DEAD_LETTERS, status.deadLetters(), labels);
+        snapshot.add(MetricName.LISTENER_RECORDS_DELAYED, delayed.get(), labels);
+        snapshot.add(MetricName.LISTENER_RECORDS_WAITING, waiting, labels);
         snapshot.add(MetricName.LISTENER_FAILURES, failures.get(), labels);
         snapshot.add(MetricName.LISTENER_BUFFER_USED_BYTES, usedBytes, labels);
         snapshot.max(MetricName.LISTENER_STUCK, status.isHealthy() ? 0 : 1, labels);

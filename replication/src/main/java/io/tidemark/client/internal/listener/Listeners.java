@@ -68,6 +68,10 @@ public final class Listeners {
         return agent.started().join().clock();
     }
 
+    ClientAgent.Clocks clocks() {
+        return agent.started().join().clocks();
+    }
+
     boolean isClientThread() {
         return agent.isOwnThread();
     }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param error the last failure of either kind
  * @param finalError the error of the last attempt, once the record has no attempts left
  * @param waitingSinceNs when the first attempt of the current series of temporary errors began
+ * @param isDelayed whether the record continues in the retry topic, once its copy is stored
  */
 record Retry(
         long offset,
@@ -20,7 +21,8 @@ record Retry(
         Throwable error,
         @Nullable Throwable finalError,
         long dueNs,
-        OptionalLong waitingSinceNs) {
+        OptionalLong waitingSinceNs,
+        boolean isDelayed) {
     private static final long BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long OUTAGE_BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -47,7 +49,11 @@ record Retry(
 
     /** Returns the state of a record whose last failure, if any, has used an attempt. */
     static Retry of(long offset, int attempts, Throwable error, boolean isLast, long dueNs) {
-        return new Retry(offset, attempts, 0, error, isLast ? error : null, dueNs, OptionalLong.empty());
+        return new Retry(offset, attempts, 0, error, isLast ? error : null, dueNs, OptionalLong.empty(), false);
+    }
+
+    static Retry delayed(long offset, int attempts, Throwable error, long nowNs) {
+        return new Retry(offset, attempts, 0, error, null, nowNs, OptionalLong.empty(), true);
     }
 
     /** Returns the state after one more failure, in a turn that began at {@code startNs}. */
@@ -57,9 +63,12 @@ record Retry(
             final long firstNs = Math.max(BACKOFF_MIN_NS, waits ? settings.backoffNs() : 0);
             final long pauseNs = doubled(firstNs, outages, OUTAGE_BACKOFF_MAX_NS);
             final OptionalLong sinceNs = waits ? OptionalLong.of(waitingSinceNs.orElse(startNs)) : waitingSinceNs;
-            return new Retry(offset, attempts, outages + 1, next, finalError, nowNs + pauseNs, sinceNs);
+            return new Retry(offset, attempts, outages + 1, next, finalError, nowNs + pauseNs, sinceNs, isDelayed);
         }
-        final boolean isLast = cause == Cause.FINAL || attempts + 1 >= settings.attempts();
+        if (cause == Cause.HANDLER && settings.delaysAfter(attempts + 1)) {
+            return delayed(offset, attempts + 1, next, nowNs);
+        }
+        final boolean isLast = cause == Cause.FINAL || attempts + 1 >= settings.attemptsHere();
         final long firstNs = isLast ? Math.max(BACKOFF_MIN_NS, settings.backoffNs()) : settings.backoffNs();
         final long pauseNs = isLast && settings.deadLetters() != null ? 0 : doubled(firstNs, attempts, BACKOFF_MAX_NS);
         return of(offset, attempts + 1, next, isLast, nowNs + pauseNs);

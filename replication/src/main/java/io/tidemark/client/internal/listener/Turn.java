@@ -22,13 +22,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One worker's run over the first records of a backlog. It ends at the first failure, or when the dispatcher stops it.
- * The worker writes the outcome, and the dispatcher reads it once the turn {@link #hasEnded}. Reporting the end needs
- * no memory.
+ * One worker's run over the first records of a backlog. It ends at the first failure that it cannot move to the retry
+ * topic, or when the dispatcher stops it. The worker writes the outcome, and the dispatcher reads it once the turn
+ * {@link #hasEnded}. Reporting the end needs no memory.
  */
 final class Turn implements Runnable {
     /** A turn ends after the handler whose sends bring it to this size. */
     private static final long SENT_BYTES_MAX = 256 * 1024;
+
+    /** Bounds the errors that a turn holds. */
+    private static final int DELAYED_MAX = 100;
 
     /** A handler that ignores its interrupt for this long is overdue. */
     private static final long INTERRUPT_NS = TimeUnit.SECONDS.toNanos(1);
@@ -39,7 +42,15 @@ final class Turn implements Runnable {
             Handling<?> handling,
             Outputs outputs,
             DeadLetterTopic deadLetters,
-            Runnable signal) {}
+            RetryTopic retries,
+            Runnable signal) {
+        Context forPartition(TopicPartition name) {
+            return new Context(settings.forPartition(name), handling, outputs, deadLetters, retries, signal);
+        }
+    }
+
+    /** A record whose copy the turn has tried to send to the retry topic. */
+    record Delayed(ConsumedRecord record, Retry retry) {}
 
     private final Context context;
     private final List<ConsumedRecord> records;
@@ -50,6 +61,7 @@ final class Turn implements Runnable {
     private final long startNs;
     private final Thread dispatcher = Thread.currentThread();
     private final List<ProducerRecord> transaction = new ArrayList<>();
+    private final List<Delayed> delayed = new ArrayList<>();
     private final AtomicInteger unacknowledged = new AtomicInteger();
 
     /** The number of records whose offsets can be committed while the turn runs. */
@@ -143,6 +155,9 @@ final class Turn implements Runnable {
         if (retry != null && isDeadLetter()) {
             emit(List.of(context.deadLetters.letterOf(records.get(0), retry)));
             handled.set(1);
+        } else if (retry != null && retry.isDelayed()) {
+            delay(records.get(0), retry);
+            handled.set(1);
         } else if (!records.isEmpty()) {
             handleRecords();
         }
@@ -185,9 +200,13 @@ final class Turn implements Runnable {
         while (!isPaused.get() && !isAbandoned) {
             final List<ProducerRecord> sends = attempts.run(records, count, attempt);
             if (sends == null) {
-                return;
-            }
-            if (!sends.isEmpty() && !isAbandoned) {
+                final Throwable error =
+                        isAbandoned || !context.retries.isReady() ? null : attempts.takeErrorToDelay(attempt);
+                if (error == null) {
+                    return;
+                }
+                delay(records.get(count), Retry.delayed(records.get(count).offset(), attempt, error, startNs));
+            } else if (!sends.isEmpty() && !isAbandoned) {
                 emit(sends);
             }
             count += attempts.size();
@@ -195,10 +214,15 @@ final class Turn implements Runnable {
             if (sentBytes == 0) {
                 completed.lazySet(count);
             }
-            if (count == records.size() || isStopping || sentBytes >= SENT_BYTES_MAX) {
+            if (count == records.size() || isStopping || sentBytes >= SENT_BYTES_MAX || delayed.size() >= DELAYED_MAX) {
                 return;
             }
         }
+    }
+
+    private void delay(ConsumedRecord record, Retry failed) {
+        delayed.add(new Delayed(record, failed));
+        emit(List.of(context.retries.copyOf(record, failed.attempts(), context.settings)));
     }
 
     private void emit(List<ProducerRecord> sends) {
@@ -285,8 +309,8 @@ final class Turn implements Runnable {
                 "an attempt has not ended: elapsedMs=" + TimeUnit.NANOSECONDS.toMillis(nowNs - startNs)
                         + "; give the handler's calls a timeout, or raise maxPollInterval if it needs longer");
         error.setStackTrace(stack());
-        final int failed = retry == null ? 0 : retry.attempts();
-        return new ListenerStatus.Failure(record.partition(), record.offset(), failed, error, true);
+        final History history = History.of(record, context.settings);
+        return history.asFailure(retry == null ? 0 : retry.attempts(), error, true);
     }
 
     long startNs() {
@@ -303,6 +327,10 @@ final class Turn implements Runnable {
 
     boolean isIsolated() {
         return mark != null && mark.isIsolated();
+    }
+
+    List<Delayed> delayed() {
+        return delayed;
     }
 
     boolean hasSent() {

@@ -1,0 +1,37 @@
+package io.tidemark.client.internal.support;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.tidemark.client.ConsumerRebalanceListener;
+import java.util.UUID;
+
+/** The names of the topics in which failed records wait. Stored records depend on them, so they must not change. */
+public final class RetryTopics {
+    /** Applications have their own topics that end in ".retry", which a listener must not read or trim. */
+    private static final String SUFFIX = ".tidemark-retry";
+
+    private static final int READABLE_LENGTH_MAX = 190;
+
+    /** A rebalance listener that also learns, on the client's thread, for which retry topics its group has offsets. */
+    public interface Watcher extends ConsumerRebalanceListener {
+        void onRetryTopic(String name);
+    }
+
+    private RetryTopics() {}
+
+    /** Adds a hash if the plain name is illegal, or if a dot in the group could make it that of another pair. */
+    public static String nameOf(String topic, String group) {
+        final String plain = topic + "." + group;
+        if (!group.contains(".") && TopicNames.isLegal(plain + SUFFIX)) {
+            return plain + SUFFIX;
+        }
+        final String readable = plain.replaceAll("[^a-zA-Z0-9._-]", "_");
+        final UUID hash = UUID.nameUUIDFromBytes((topic + "/" + group).getBytes(UTF_8));
+        return readable.substring(0, Math.min(readable.length(), READABLE_LENGTH_MAX)) + "."
+                + Long.toHexString(hash.getMostSignificantBits()) + SUFFIX;
+    }
+
+    public static boolean matches(String topic) {
+        return topic.endsWith(SUFFIX);
+    }
+}
