@@ -8,6 +8,7 @@ import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -137,6 +138,7 @@ final class ListenerMethod {
         ifSet(annotation.workers(), value -> builder.workers(Integer.parseInt(value)));
         ifSet(annotation.attempts(), value -> builder.attempts(Integer.parseInt(value)));
         ifSet(annotation.backoff(), value -> builder.backoff(DurationStyle.detectAndParse(value)));
+        ifSet(annotation.retryAfter(), value -> builder.retryAfter(delays(value)));
         ifSet(
                 annotation.autoStart(),
                 value -> builder.autoStart(
@@ -152,6 +154,15 @@ final class ListenerMethod {
         ifSet(annotation.executor(), value -> builder.executor(beans.getBean(value, Executor.class)));
         ifSet(annotation.stopTimeout(), value -> builder.stopTimeout(DurationStyle.detectAndParse(value)));
         return annotation.transactional() ? builder.transactional() : builder;
+    }
+
+    private static Duration[] delays(String list) {
+        if (list.equals("none")) {
+            return new Duration[0];
+        }
+        return Stream.of(list.split(",", -1))
+                .map(delay -> DurationStyle.detectAndParse(delay.strip()))
+                .toArray(Duration[]::new);
     }
 
     Listener start(Listener.Builder<Object> builder) {

@@ -35,6 +35,12 @@ public @interface TidemarkListener {
     /** The pause after the first attempt, such as {@code 100ms}. */
     String backoff() default "";
 
+    /**
+     * The delays after which a failed record is tried again while its partition continues, such as {@code 1m, 10m, 1h}.
+     * Later records with its key overtake it. {@code none} removes the delays of a bean with defaults.
+     */
+    String retryAfter() default "";
+
     /** The topic for dead letters. Without one, no record is ever skipped. */
     String deadLetters() default "";
 

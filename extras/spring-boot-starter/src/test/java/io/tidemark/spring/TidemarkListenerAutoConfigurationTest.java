@@ -122,6 +122,14 @@ final class TidemarkListenerAutoConfigurationTest {
         }
     }
 
+    static class Delayed extends Orders {
+        @TidemarkListener(id = "mail", topic = "orders", group = "g", retryAfter = "${delays:1ms, 1h}")
+        void on(Message<String> message) {
+            seen.add(message.value() + message.attempt());
+            throw new IllegalStateException("busy");
+        }
+    }
+
     static class Detached {
         @Async
         @TidemarkListener(topic = "orders", group = "g")
@@ -240,6 +248,19 @@ final class TidemarkListenerAutoConfigurationTest {
                             .admin()
                             .describeConsumerGroup("billing")
                             .members());
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldStayHealthyWhileARecordWaitsForItsDelay() {
+        with(Delayed.class).run(context -> {
+            context.getBean(TidemarkTemplate.class).send("orders", "a", "a").join();
+            awaitSeen(context, "a1", "a2");
+            HealthIndicator health = context.getBean(HealthIndicator.class);
+            Listener listener = context.getBean(ListenerRegistry.class).get("mail");
+            await("the count", () -> listener.waiting() == 1);
+            assertEquals("UP", health.health().getStatus().getCode());
         });
     }
 
