@@ -284,9 +284,11 @@ final class Dispatcher implements RetryTopics.Watcher {
 
     /** Releases everything after {@link #run}. Can be repeated. */
     void cleanUp() {
+        // First, so that both consumers wait for absent brokers at the same time.
+        retries.beginClose();
         backlogs.revoke(clock.nanoTime());
         consumer.closeWithoutCommit();
         outputs.close();
-        retries.close();
+        retries.awaitClosed();
     }
 }

@@ -180,11 +180,14 @@ final class RetryTopic {
     }
 
     /** Can be repeated. */
-    void close() {
+    void beginClose() {
         isClosed = true;
         if (thread != null) {
             thread.interrupt();
-            Runner.join(thread);
         }
+    }
+
+    void awaitClosed() {
+        Runner.join(thread);
     }
 }
