@@ -1,5 +1,6 @@
 package io.tidemark.broker.internal;
 
+import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.partition.PartitionId;
 import java.util.List;
 import java.util.Map;
@@ -57,9 +58,12 @@ public record ClusterSample(
     public record Group(String id, String state, int coordinator, int members, List<Offset> offsets) {
         /** Returns the partitions in which the group has members and unread records, but has long not committed. */
         public List<Offset> stuck() {
-            return members == 0
-                    ? List.of()
-                    : SampledOffsets.filter(offsets, offset -> offset.lag > 0 && offset.waitedMs >= STUCK_MS);
+            return members == 0 ? List.of() : SampledOffsets.filter(offsets, Group::isStuck);
+        }
+
+        /** The records of a listener's retry topic wait on purpose. */
+        private static boolean isStuck(Offset offset) {
+            return offset.lag > 0 && offset.waitedMs >= STUCK_MS && !RetryTopics.matches(offset.topic);
         }
     }
 

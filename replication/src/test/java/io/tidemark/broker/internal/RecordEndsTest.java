@@ -53,6 +53,13 @@ class RecordEndsTest {
     }
 
     @Test
+    void shouldNotCallAGroupStuckWhoseRetriesWait() {
+        ClusterSample.Offset unread = new ClusterSample.Offset("t", ID, 0, 5, 600_000);
+        ClusterSample.Offset waiting = new ClusterSample.Offset("t.g.tidemark-retry", ID, 0, 5, 600_000);
+        assertEquals(List.of(unread), new ClusterSample.Group("g", "Stable", 1, 1, List.of(unread, waiting)).stuck());
+    }
+
+    @Test
     void shouldNotReadForAGroupThatMoves() {
         sample(0, 0);
         assertEquals(5, sample(10, 15));
