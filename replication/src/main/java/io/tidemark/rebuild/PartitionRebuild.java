@@ -179,7 +179,10 @@ final class PartitionRebuild {
         if (brokers.isLost(broker)) {
             return Optional.of(brokers.areRunning() ? "has not reported its log" : "has no current data directory");
         }
-        if (failed.contains(broker) || (brokers.areRunning() && conditionOf(broker) == Condition.FLUSHED_LOST)) {
+        if (failed.contains(broker)) {
+            return Optional.of("has no log from before the repair, or one that has failed");
+        }
+        if (brokers.areRunning() && conditionOf(broker) == Condition.FLUSHED_LOST) {
             return Optional.of("has a log that has failed, was emptied or is an older copy");
         }
         if (log == null) {
