@@ -306,8 +306,8 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
-     * Returns the partitions that this broker currently leads. A call during a coordination outage reports them as lost,
-     * so the broker then needs elections, as with a {@link BrokerListener}.
+     * Returns the partitions that this broker currently leads. A call during a coordination outage reports them as
+     * lost, so the broker then needs elections, as with a {@link BrokerListener}.
      *
      * @return an immutable snapshot; empty unless the broker is running
      */
