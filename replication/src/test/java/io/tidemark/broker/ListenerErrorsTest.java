@@ -140,7 +140,7 @@ class ListenerErrorsTest extends ListenerCase {
         });
 
         awaitHandled(sent);
-        assertEquals(List.of(16, 8, 4, 4, 4, 4), sizes.subList(0, 6));
+        assertEquals(List.of(16, 8, 4, 4, 8, 4, 4, 4, 4), sizes.subList(0, 9));
         assertTrue(sizes.lastIndexOf(16) > 0, sizes::toString);
     }
 

@@ -21,8 +21,11 @@ import org.jspecify.annotations.Nullable;
  * reads the volatile fields.
  */
 final class Backlog {
-    /** A halved size doubles after about this many batches, because each try of a larger one may cost a timeout. */
-    private static final long BATCHES_PER_SIZE = 32;
+    /** A halved size doubles after about this many batches, because most failures do not depend on the size. */
+    private static final long BATCHES_PER_SIZE = 2;
+
+    /** Applies instead if the doubled size has failed at once, because each further try may cost a timeout. */
+    private static final long BATCHES_AT_LIMIT = 32;
 
     /** Records that wait for a delay must leave the memory to those that can run. */
     private static final long COPIES_BYTES_MAX = 64 * 1024;
@@ -51,6 +54,9 @@ final class Backlog {
     private long splitBelow;
 
     private int splitSize;
+
+    /** The first offset of the batch for which the size was last doubled. */
+    private long doubledAt = -1;
 
     /** Null until the committed offset's metadata is read. The partition gets no turn or commit before that. */
     private @Nullable CrashSearch search;
@@ -318,6 +324,7 @@ final class Backlog {
             forgetRetryUnlessAt(offset);
             if (isHalved() && offset >= splitBelow) {
                 resizeBatches(2 * splitSize);
+                doubledAt = offset;
             }
             final Retry waiting = retry;
             final boolean isAlone = waiting != null && (waiting.attempts() > 0 || !isHalved());
@@ -409,7 +416,8 @@ final class Backlog {
     private void resizeBatches(int size) {
         splitSize = Math.min(size, settings.batchSize());
         if (isHalved()) {
-            splitBelow = records.get(0).offset() + BATCHES_PER_SIZE * size;
+            final long offset = records.get(0).offset();
+            splitBelow = offset + size * (offset == doubledAt ? BATCHES_AT_LIMIT : BATCHES_PER_SIZE);
         }
     }
 
