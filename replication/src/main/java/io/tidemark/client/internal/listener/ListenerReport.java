@@ -123,7 +123,7 @@ final class ListenerReport {
             warn(
                     "a record has failed, and is tried again after a delay",
                     details,
-                    failed.retry().error(),
+                    failed.retry().delayedError(),
                     nowNs);
         }
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param error the last failure of either kind
  * @param finalError the error of the last attempt, once the record has no attempts left
  * @param waitingSinceNs when the first attempt of the current series of temporary errors began
- * @param isDelayed whether the record continues in the retry topic, once its copy is stored
+ * @param delayedError the error of the last attempt, if the record continues in the retry topic
  */
 record Retry(
         long offset,
@@ -22,7 +22,7 @@ record Retry(
         @Nullable Throwable finalError,
         long dueNs,
         OptionalLong waitingSinceNs,
-        boolean isDelayed) {
+        @Nullable Throwable delayedError) {
     private static final long BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long OUTAGE_BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -49,11 +49,11 @@ record Retry(
 
     /** Returns the state of a record whose last failure, if any, has used an attempt. */
     static Retry of(long offset, int attempts, Throwable error, boolean isLast, long dueNs) {
-        return new Retry(offset, attempts, 0, error, isLast ? error : null, dueNs, OptionalLong.empty(), false);
+        return new Retry(offset, attempts, 0, error, isLast ? error : null, dueNs, OptionalLong.empty(), null);
     }
 
     static Retry delayed(long offset, int attempts, Throwable error, long nowNs) {
-        return new Retry(offset, attempts, 0, error, null, nowNs, OptionalLong.empty(), true);
+        return new Retry(offset, attempts, 0, error, null, nowNs, OptionalLong.empty(), error);
     }
 
     /** Returns the state after one more failure, in a turn that began at {@code startNs}. */
@@ -63,7 +63,7 @@ record Retry(
             final long firstNs = Math.max(BACKOFF_MIN_NS, waits ? settings.backoffNs() : 0);
             final long pauseNs = doubled(firstNs, outages, OUTAGE_BACKOFF_MAX_NS);
             final OptionalLong sinceNs = waits ? OptionalLong.of(waitingSinceNs.orElse(startNs)) : waitingSinceNs;
-            return new Retry(offset, attempts, outages + 1, next, finalError, nowNs + pauseNs, sinceNs, isDelayed);
+            return new Retry(offset, attempts, outages + 1, next, finalError, nowNs + pauseNs, sinceNs, delayedError);
         }
         if (cause == Cause.HANDLER && settings.delaysAfter(attempts + 1)) {
             return delayed(offset, attempts + 1, next, nowNs);
@@ -76,6 +76,10 @@ record Retry(
 
     private static long doubled(long firstNs, int times, long maxNs) {
         return Math.max(firstNs, (long) Math.min((double) maxNs, Math.scalb((double) firstNs, times)));
+    }
+
+    boolean isDelayed() {
+        return delayedError != null;
     }
 
     boolean isDead(ListenerSettings settings) {
