@@ -67,6 +67,9 @@ final class Backlog {
     private volatile @Nullable Head head;
     private volatile long finishedBelow;
 
+    /** How long new records may use the workers before the next copy does. Failures are often slow timeouts. */
+    private long owedNs;
+
     Backlog(TopicPartition name, Turn.Context shared) {
         this.name = name;
         this.context = shared.forPartition(name);
@@ -216,6 +219,25 @@ final class Backlog {
 
     boolean isReady(long nowNs) {
         return turn == null && search != null && (hasSkipped || !records.isEmpty()) && !isBackingOff(nowNs);
+    }
+
+    /** Returns whether new records need a worker now, or as soon as the sends of their turn are acknowledged. */
+    boolean hasNewWork(long nowNs) {
+        final Turn running = turn;
+        return !holdsCopies() && (running == null ? isReady(nowNs) : !running.needsWorker());
+    }
+
+    boolean owesTime() {
+        return owedNs > 0;
+    }
+
+    /** A turn of this or another backlog has taken this long. */
+    void onTimeUsed(Backlog user, long elapsedNs) {
+        if (!user.holdsCopies()) {
+            owedNs = Math.max(0, owedNs - elapsedNs);
+        } else if (user == this) {
+            owedNs = elapsedNs;
+        }
     }
 
     /** Pauses the partition when its backlog has reached the limit, and resumes it at half of that. */

@@ -61,6 +61,9 @@ final class Backlogs implements RecordHandler {
     /** Any thread may read it. */
     private volatile List<Backlog> assigned = List.of();
 
+    /** The partitions of the retry topic in the last assignment. */
+    private List<Backlog> delays = List.of();
+
     private @Nullable Consumer consumer;
     private @Nullable Backlog last;
     private int next;
@@ -128,6 +131,7 @@ final class Backlogs implements RecordHandler {
                 .map(name -> known.computeIfAbsent(name, key -> new Backlog(name, context)))
                 .toList();
         assigned.forEach(Backlog::onAssigned);
+        delays = assigned.stream().filter(Backlog::holdsCopies).toList();
         final Set<Backlog> kept = new HashSet<>(assigned);
         known.values().removeIf(backlog -> backlog.turn() == null && !kept.contains(backlog));
     }
@@ -214,6 +218,7 @@ final class Backlogs implements RecordHandler {
             final Turn turn = backlog.turn();
             if (turn != null && turn.hasEnded()) {
                 backlog.endTurn(turn, report, nowNs);
+                delays.forEach(delay -> delay.onTimeUsed(backlog, nowNs - turn.startNs()));
                 final Throwable failure = turn.isAbandoned() ? null : turn.sendFailure();
                 if (failure instanceof Outputs.UnknownOutcomeException unknown) {
                     throw unknown;
@@ -287,7 +292,7 @@ final class Backlogs implements RecordHandler {
         for (int i = 0; i < all.size() && free > 0; i++) {
             final int index = (first + i) % all.size();
             final Backlog backlog = all.get(index);
-            if (backlog.isReady(nowNs) && backlog.isSuspect() == isIsolated) {
+            if (mayStart(backlog, nowNs) && backlog.isSuspect() == isIsolated) {
                 if (positions == null && settings.isTransactional()) {
                     positions = Objects.requireNonNull(consumer).groupPositions();
                 }
@@ -296,6 +301,15 @@ final class Backlogs implements RecordHandler {
                 free--;
             }
         }
+    }
+
+    /** Retries that owe time get only a worker that new records do not need. */
+    private boolean mayStart(Backlog backlog, long nowNs) {
+        final boolean isReady = backlog.isReady(nowNs);
+        if (isReady && backlog.owesTime() && !backlog.isSuspect()) {
+            return assigned.stream().filter(other -> other.hasNewWork(nowNs)).count() < freeWorkers();
+        }
+        return isReady;
     }
 
     private void submit(TopicPartition name, Turn turn) {
@@ -365,7 +379,7 @@ final class Backlogs implements RecordHandler {
             if (turn != null && turn.hasEnded()) {
                 return true;
             }
-            hasReady |= backlog.isReady(nowNs);
+            hasReady |= mayStart(backlog, nowNs);
         }
         return hasReady && !isolation.isHeld() && freeWorkers() > 0;
     }
