@@ -6,6 +6,7 @@ import io.tidemark.client.Listener;
 import io.tidemark.client.Message;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
+import io.tidemark.text.LogText;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -160,9 +161,15 @@ final class ListenerMethod {
         if (list.equals("none")) {
             return new Duration[0];
         }
-        return Stream.of(list.split(",", -1))
-                .map(delay -> DurationStyle.detectAndParse(delay.strip()))
-                .toArray(Duration[]::new);
+        try {
+            return Stream.of(list.split(",", -1))
+                    .map(delay -> DurationStyle.detectAndParse(delay.strip()))
+                    .toArray(Duration[]::new);
+        } catch (IllegalArgumentException malformed) {
+            throw new IllegalArgumentException(
+                    "retryAfter must be none, or a list such as \"30s, 10m, 1h\": retryAfter=" + LogText.escape(list),
+                    malformed);
+        }
     }
 
     Listener start(Listener.Builder<Object> builder) {

@@ -324,6 +324,7 @@ final class TidemarkListenerAutoConfigurationTest {
     void shouldNameAMethodThatCannotBeAListener() {
         assertStartFails(with(Detached.class), "Detached.on; it must finish its work");
         assertStartFails(with(Unresolved.class), "a placeholder has no value");
+        assertStartFails(with(Delayed.class).withPropertyValues("delays=1 min"), "retryAfter=1 min");
         assertStartFails(with(OwnCodec.class).withPropertyValues("tidemark.broker-enabled=false"), "needs a broker");
     }
 
