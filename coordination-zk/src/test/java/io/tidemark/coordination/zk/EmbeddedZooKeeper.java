@@ -1,10 +1,12 @@
 package io.tidemark.coordination.zk;
 
+import io.tidemark.coordination.Await;
 import io.tidemark.coordination.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Path;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
@@ -53,6 +55,8 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         if (server != null) {
             throw new IllegalStateException("server is running: servers=" + servers());
         }
+        // A process that another test is starting keeps a closed socket open for a moment.
+        Await.until(() -> "the release of port " + port, () -> !isListening());
         try {
             ZooKeeperServer next = new ZooKeeperServer(data.toFile(), data.toFile(), TICK_MS);
             next.setMinSessionTimeout(SESSION_MS_MIN);
@@ -68,6 +72,14 @@ public final class EmbeddedZooKeeper implements AutoCloseable {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted while a ZooKeeper server started", interrupted);
+        }
+    }
+
+    private boolean isListening() {
+        try (Socket probe = new Socket(InetAddress.getLoopbackAddress(), port)) {
+            return probe.isConnected();
+        } catch (IOException refused) {
+            return false;
         }
     }
 
