@@ -58,7 +58,7 @@ public final class FollowerFetcher {
             leader.addMovedTo(moved);
         }
         for (int i = 0; i < moved.size(); i++) {
-            // A restarted leader may have a different number of lanes.
+            // The leader's number of lanes was unknown, or has changed in a restart.
             FollowedPartition partition = moved.get(i);
             LeaderConnection leader = partition.leader;
             if (leader != null) {

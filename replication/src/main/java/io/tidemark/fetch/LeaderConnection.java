@@ -83,8 +83,6 @@ final class LeaderConnection implements ConnectionHandler {
     private @Nullable Connection connection;
     private Phase phase = Phase.IDLE;
     private long incarnation = -1;
-    /** The leader's lane count at the last {@link #addMovedTo}, or 0. */
-    private int knownLanes;
 
     private long backOffNs;
     private long dueNs;
@@ -107,10 +105,10 @@ final class LeaderConnection implements ConnectionHandler {
     /** Collects the partitions that now belong to another lane of the leader. */
     void addMovedTo(List<FollowedPartition> moved) {
         BrokerRegistration current = registration;
-        if (current == null || current.lanes() == knownLanes) {
+        if (current == null) {
             return;
         }
-        knownLanes = current.lanes();
+
         partitions.forEach(partition -> {
             if (FollowerFetcher.laneOf(partition, current) != lane) {
                 moved.add(partition);
