@@ -573,9 +573,9 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Stores a broker's description of a replica beside its log, atomically and durably. The directory of a new log is
-     * durable only from the log's first flush, and so is this file. Does nothing when there is no such log. Must not be
-     * called while the log is being opened.
+     * Stores a broker's description of a replica beside its log, atomically and durably. The first description of a new
+     * log is durable only from the log's first flush, as is its directory. Does nothing when there is no such log. Must
+     * not be called while the log is being opened.
      *
      * @param tp the partition
      * @param topicId the topic id

@@ -2,6 +2,7 @@ package io.tidemark.migration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.image.TopicState;
@@ -10,6 +11,7 @@ import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
+import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.metadata.Inventory.EpochStart;
@@ -23,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +83,30 @@ class NewReplicaTest {
         assertEquals(Optional.of(SAVED), found.saved());
         assertEquals(List.of(new EpochStart(3, 0), new EpochStart(5, 1)), found.epochs());
         assertEquals(2, found.endOffset());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldKeepAChangeIfThePowerFailsBeforeTheFirstFlush(boolean failsOnce) throws IOException {
+        LogStore store = openStore();
+        Log log = create(store);
+        ReplicaMetadata changed = new ReplicaMetadata(
+                TOPIC, PartitionState.initial(List.of(1, 2), List.of(new Replica(1, 1)), 1, Durability.REPLICATED, 1));
+        if (failsOnce) {
+            AtomicBoolean isBroken = new AtomicBoolean(true);
+            disk.failAll(FaultyFileSystem.Call.FORCE, path -> isBroken.get(), new IOException("injected"));
+            assertThrows(
+                    StorageException.class, () -> store.saveReplicaMetadata(NAME, TOPIC.topicId(), changed.encode()));
+            isBroken.set(false);
+        }
+        store.saveReplicaMetadata(NAME, TOPIC.topicId(), changed.encode());
+        assertFalse(log.isFailed());
+        disk.writeDurableImage(root.resolve("data"), root.resolve("image"));
+        store.abandon();
+
+        assertEquals(
+                Optional.of(changed),
+                InventoryScanner.scan(root.resolve("image")).logs().get(0).saved());
     }
 
     @Test

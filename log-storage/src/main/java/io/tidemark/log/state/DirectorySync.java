@@ -60,16 +60,26 @@ public final class DirectorySync {
     }
 
     /**
-     * Replaces the replica's metadata without an fsync if not even the log's topic id is durable yet. The first {@link
-     * #sync} then covers both.
+     * Writes the replica's metadata. The first text of a new log becomes durable with the first {@link #sync}, so that
+     * creating a topic needs no fsync. A change is durable at once, because only this replica may know of it.
      *
-     * @return false if the caller must replace it durably
+     * @return false if the caller must replace the file durably
      */
-    public synchronized boolean tryWriteReplicaMetadata(String text) {
-        final boolean isWritten =
-                isNew && !isDoubtful && ReplicaMetadataFile.tryWriteUnsynced(fileSystem, directory, text);
-        isReplicaFileUnsynced |= isWritten;
-        return isWritten;
+    public synchronized boolean tryWriteReplicaMetadata(String text) throws IOException {
+        if (!isNew) {
+            return false;
+        }
+        if (!isDoubtful && !isReplicaFileUnsynced) {
+            isReplicaFileUnsynced = ReplicaMetadataFile.tryWriteUnsynced(fileSystem, directory, text);
+            return isReplicaFileUnsynced;
+        }
+        try {
+            sync();
+            return false;
+        } catch (final IOException failed) {
+            isDoubtful = true;
+            throw failed;
+        }
     }
 
     public synchronized void sync() throws IOException {
