@@ -235,27 +235,31 @@ final class Amendment {
                 .filter(each -> each.broker() == returning)
                 .findAny()
                 .orElse(null);
-        if (tail == null || !choice.isDiverged(tail, source)) {
-            return;
+        if (tail != null && choice.isDiverged(tail, source)) {
+            quarantine(returning, own.id());
+            warnings.add(RebuildPlanner.divergence(topic.name() + "-" + own.id().partition(), returning));
         }
-        String name = topic.name() + "-" + own.id().partition();
-        quarantine(returning, own.id());
-        warnings.add(RebuildPlanner.divergence(name, returning));
-        if (tail.mayBeAcknowledged()) {
+        boolean mayLackRecords = BrokerSurvey.mayLackRecords(brokers.condition(returning), known.topic());
+        if (tail != null && tail.mayBeAcknowledged()) {
             declareLoss(own.id(), state, own, tail.from());
+        } else if (copiesMin <= 1 && replicas.contains(returning) && mayLackRecords) {
+            // It may have had the only copy of further records.
+            declareLoss(own.id(), state, own, source.endOffset());
         }
     }
 
     /** Writes nothing if the state's loss covers the records already. */
     private void declareLoss(PartitionId id, PartitionState state, LogSummary given, long from) {
-        int lastEpoch = given.end().lastEpoch();
+        int lastEpoch = Math.max(
+                given.end().lastEpoch(),
+                given.saved().map(saved -> saved.state().loss().leaderEpoch()).orElse(-1));
         if (state.loss().leaderEpoch() <= lastEpoch || from < state.loss().fromOffset()) {
             RecordLoss loss = new RecordLoss(Math.max(state.leaderEpoch(), lastEpoch) + 1, from);
             changes.put(MetadataKeys.partitionState(given.topic(), id), MetadataJson.encode(state.withLoss(loss)));
         }
         warnings.add(given.topic() + "-" + given.id().partition()
                 + ": records that may have been acknowledged are lost: lostFrom=" + from + ", records="
-                + (given.endOffset() - from));
+                + (given.endOffset() > from ? given.endOffset() - from : "unknown"));
     }
 
     private void quarantine(int broker, PartitionId id) {

@@ -100,6 +100,24 @@ final class AbsenceScenarios {
         }
     }
 
+    /** No log of broker 3 was ever flushed. */
+    void shouldDeclareALossIfTheAbsentBrokerHasLostTheOnlyCopy() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = run.create("a", 2, 3, 1, 2);
+            RollbackTopic safe = run.create("safe", 2, 3, 1, 2);
+            run.backUp();
+            run.leaveThirdAlone();
+            run.scenario.await("altered", run.client.alterTopic("a", Map.of("min.isr", "1"))::isDone);
+            topic.commit(run.client);
+            run.third.powerFail();
+            run.repair();
+            run.bringBack();
+            demand("C-10", topic.check().equals(Set.of("a-1")), "one record is lost");
+            demand("C-10", topic.state().lossFrom() == 1, "the offset of the loss: " + topic);
+            expectWhole(safe);
+        }
+    }
+
     void shouldKeepTheTopicsAndPartitionsThatOnlyTheAbsentBrokerKnows() {
         try (Absence run = new Absence()) {
             RollbackTopic grown = run.create("grown", 1, 3);

@@ -247,7 +247,7 @@ final class RollbackRun {
     }
 
     /** The uncommitted records of a former leader then look like those of a second history. */
-    private static boolean canSplit(SeenRecord state) {
+    static boolean canSplit(SeenRecord state) {
         return state.assignment().size() >= 2 * state.minIsr();
     }
 

@@ -112,7 +112,7 @@ final class RollbackTopic {
     Set<String> check() {
         demand("C-10", scenario.cluster.await(30 * SECOND_NS, this::exists), "the topic is kept: " + name);
         demand("L-20", scenario.cluster.await(60 * SECOND_NS, this::isSettled), "a full ISR of " + this);
-        boolean areEqual = scenario.cluster.await(10 * SECOND_NS, () -> logs().size() == 1);
+        boolean areEqual = scenario.cluster.await(10 * SECOND_NS, () -> areOpen() && logs().size() == 1);
         demand("C-10", areEqual, "equal replicas of " + this + ": " + logs());
         List<String> log = logs().get(0);
         Map<String, Long> lost = new TreeMap<>(acknowledged);
@@ -121,6 +121,12 @@ final class RollbackTopic {
                         && log.get(ack.getValue().intValue()).equals(ack.getKey()));
         demand("C-10", lost.isEmpty() || state().lossEpoch() >= 0, "a declared loss of " + lost + " in " + this);
         return lost.keySet();
+    }
+
+    private boolean areOpen() {
+        return state().assignment().stream()
+                .noneMatch(
+                        broker -> scenario.cluster.broker(broker).replicas(id).isEmpty());
     }
 
     private List<List<String>> logs() {
