@@ -80,7 +80,8 @@ final class RollbackRun {
         for (RollbackTopic topic : topics) {
             Set<String> lost = topic.check();
             demand("C-10", Collections.disjoint(lost, kept), "a resumed history stays: " + topic);
-            demand("C-10", lost.isEmpty() || !lostPower.isEmpty() || topic.hasStray(), "a stray log of " + topic);
+            boolean needsStray = !lost.isEmpty() && lostPower.isEmpty();
+            demand("C-10", !needsStray || cluster.await(10 * SECOND_NS, topic::hasStray), "a stray log of " + topic);
             demand("C-10", isDoubtful(topic) || topic.state().lossEpoch() < 0, "no declared loss in " + topic);
         }
     }
