@@ -4,6 +4,7 @@ import io.tidemark.log.format.Varint;
 import io.tidemark.log.memory.Buffers;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -121,6 +122,14 @@ public final class RecordHeaders {
             }
         }
         return false;
+    }
+
+    /** Passes the key and a copy of the value of each header to an action, in order. A value may be null. */
+    public void forEach(BiConsumer<String, byte @Nullable []> action) {
+        final HeaderCursor header = new HeaderCursor().wrap(bytes, 0, count);
+        while (header.next()) {
+            action.accept(header.key(), header.value());
+        }
     }
 
     /** Returns the number of headers. */

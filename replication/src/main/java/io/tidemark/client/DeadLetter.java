@@ -3,11 +3,16 @@ package io.tidemark.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The origin and error of a record that a {@link Listener} could not handle. The dead letter has the key, value and
@@ -26,6 +31,61 @@ public record DeadLetter(
     private static final String PREFIX = "tidemark.dead.";
     private static final List<String> NAMES =
             List.of("topic", "partition", "offset", "timestamp", "group", "attempts", "error");
+
+    /**
+     * Where a record was first stored. It stays the same through delayed retries and resent dead letters, so it
+     * identifies the record.
+     *
+     * @param topic the topic of the first record
+     * @param partition its partition
+     * @param offset its offset
+     * @param timestamp its timestamp, which tells it from a record of a recreated topic
+     */
+    public record Origin(String topic, int partition, long offset, long timestamp) {
+        /** The header in which a resent dead letter carries its origin. */
+        public static final String HEADER = "tidemark.origin";
+
+        private static final Pattern FIELDS =
+                Pattern.compile("([\\w.-]{1,255}) (\\d{1,9}) (\\d{1,18}) (-?\\d+) (\\w+)");
+
+        /**
+         * Returns the origin in a resent record's header, and otherwise the record's own position. A header that was
+         * forwarded to a record with another topic, key or value does not count.
+         */
+        public static Origin of(ConsumedRecord record) {
+            final byte[] header = record.header(HEADER);
+            final Matcher fields = FIELDS.matcher(header == null ? "" : new String(header, UTF_8));
+            try {
+                if (fields.matches()
+                        && fields.group(5).equals(checksum(record.topic(), record.key(), record.value()))) {
+                    return new Origin(
+                            fields.group(1),
+                            Integer.parseInt(fields.group(2)),
+                            Long.parseLong(fields.group(3)),
+                            Long.parseLong(fields.group(4)));
+                }
+            } catch (NumberFormatException overflow) {
+                // No resend has written this header.
+            }
+            return new Origin(record.topic(), record.partition(), record.offset(), record.timestamp());
+        }
+
+        /** Returns a copy of a record, with a header that gives it this origin. */
+        public ProducerRecord addTo(ProducerRecord record) {
+            final String fields = topic + " " + partition + " " + offset + " " + timestamp + " "
+                    + checksum(record.topic(), record.key(), record.value());
+            return record.withHeader(HEADER, fields.getBytes(UTF_8));
+        }
+
+        private static String checksum(String topic, byte @Nullable [] key, byte @Nullable [] value) {
+            final CRC32C crc = new CRC32C();
+            for (byte[] part : Arrays.asList(topic.getBytes(UTF_8), key, value)) {
+                crc.update(((part == null ? -1 : part.length) + " ").getBytes(UTF_8));
+                crc.update(part == null ? new byte[0] : part);
+            }
+            return Long.toHexString(crc.getValue());
+        }
+    }
 
     /** Reads the headers of a record. Returns empty if the record is not a dead letter. */
     public static Optional<DeadLetter> of(ConsumedRecord record) {

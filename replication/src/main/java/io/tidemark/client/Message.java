@@ -23,6 +23,11 @@ public interface Message<T> {
     /** Returns whether the listener stores what {@link #send} is given in one transaction with the offset. */
     boolean isTransactional();
 
+    /** Returns the group of the listener. */
+    default String group() {
+        throw Unimplemented.method(Message.class, "group", this);
+    }
+
     /** Returns the key as UTF-8 text, or null if there is none. */
     default @Nullable String key() {
         final byte[] key = record().key();

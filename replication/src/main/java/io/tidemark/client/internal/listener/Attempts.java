@@ -70,10 +70,9 @@ final class Attempts<T> {
         final T value = bytes == null ? null : handling.codec().decode(bytes);
         if (settings.stage() > 0) {
             final History history = History.of(record, settings);
-            return new DecodedMessage<>(
-                    history.original(), value, history.attempts() + attempt, settings.isTransactional(), first);
+            return new DecodedMessage<>(history.original(), value, history.attempts() + attempt, settings, first);
         }
-        return new DecodedMessage<>(record, value, attempt, settings.isTransactional(), first);
+        return new DecodedMessage<>(record, value, attempt, settings, first);
     }
 
     /** Takes the error of a failed attempt if its record must now wait for a delay. Otherwise returns null. */
@@ -106,7 +105,7 @@ final class Attempts<T> {
         private final ConsumedRecord record;
         private final @Nullable T value;
         private final int attempt;
-        private final boolean isTransactional;
+        private final ListenerSettings settings;
 
         /** The first message of the batch, which collects all its sends in order. Null in that message. */
         private final @Nullable Message<T> first;
@@ -119,10 +118,10 @@ final class Attempts<T> {
                 ConsumedRecord record,
                 @Nullable T value,
                 int attempt,
-                boolean isTransactional,
+                ListenerSettings settings,
                 @Nullable Message<T> first) {
             this.first = first;
-            this.isTransactional = isTransactional;
+            this.settings = settings;
             this.record = record;
             this.value = value;
             this.attempt = attempt;
@@ -145,7 +144,12 @@ final class Attempts<T> {
 
         @Override
         public boolean isTransactional() {
-            return isTransactional;
+            return settings.isTransactional();
+        }
+
+        @Override
+        public String group() {
+            return settings.group();
         }
 
         @Override

@@ -7,6 +7,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordHeader;
+import io.tidemark.client.RecordPosition;
 import io.tidemark.client.ResendOptions;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.Compression;
@@ -89,7 +90,7 @@ public final class Resend {
         DeadLetter letter = DeadLetter.of(record).orElse(null);
         String to = options.to();
         // A mistyped name must not make this run empty an ordinary topic.
-        if (to != null && (letter != null || options.keeps())) {
+        if (to != null && letter == null && options.keeps()) {
             return new ProducerRecord(to, record.key(), record.value()).withHeaders(headers);
         }
         if (letter == null) {
@@ -100,8 +101,16 @@ public final class Resend {
                             + " and remove it with 'tidemark topic delete-records'",
                     null);
         }
-        return new ProducerRecord(letter.topic(), letter.partition(), record.key(), record.value())
-                .withHeaders(headers);
+        ProducerRecord copy = to == null
+                ? new ProducerRecord(letter.topic(), letter.partition(), record.key(), record.value())
+                : new ProducerRecord(to, record.key(), record.value());
+        // The record that failed may have been a resent one itself.
+        RecordPosition position = new RecordPosition(letter.topic(), letter.partition(), letter.offset());
+        ConsumedRecord failed = new ConsumedRecord(position, letter.timestamp(), record.key(), record.value(), headers);
+        List<RecordHeader> others = headers.stream()
+                .filter(header -> !header.key().equals(DeadLetter.Origin.HEADER))
+                .toList();
+        return DeadLetter.Origin.of(failed).addTo(copy.withHeaders(others));
     }
 
     private void delete(ConsumedRecord last) {
