@@ -44,6 +44,7 @@
     <module>extras/kafka</module>
     <module>extras/micrometer</module>
     <module>extras/remote-s3</module>
+    <module>extras/jdbc</module>
     <module>extras/junit</module>
     <module>extras/statemachine</module>
     <module>extras/spring-boot-starter</module>
@@ -229,6 +230,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-statemachine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-jdbc</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

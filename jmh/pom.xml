@@ -61,6 +61,10 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-jdbc</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-kafka</artifactId>
       <scope>runtime</scope>
     </dependency>

@@ -165,6 +165,12 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-jdbc</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>org.apache.kafka</groupId>
           <artifactId>kafka-tools</artifactId>
           <scope>test</scope>

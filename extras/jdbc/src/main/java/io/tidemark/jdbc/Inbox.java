@@ -1,0 +1,221 @@
+package io.tidemark.jdbc;
+
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.DeadLetter;
+import io.tidemark.client.Listener;
+import io.tidemark.client.Message;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.log.thread.Runner;
+import java.net.SocketTimeoutException;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLRecoverableException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Makes a listener's writes to PostgreSQL take effect once for each record. One inbox serves any number of groups.
+ * Thread-safe.
+ *
+ * <pre>{@code
+ * Inbox inbox = Inbox.open(dataSource);
+ * Listener billing = inbox.start(client.listen(orders, "billing"), (connection, message) -> bill(connection, message));
+ * }</pre>
+ *
+ * <p>The handler's transaction also inserts the group and the record's {@linkplain DeadLetter.Origin origin}. Until that
+ * row expires, the group skips the record and its resent copies.
+ */
+public final class Inbox implements AutoCloseable {
+    /** How long a record is remembered by default: 14 days. */
+    public static final Duration DEFAULT_RETENTION = Duration.ofDays(14);
+
+    private static final Logger LOG = LoggerFactory.getLogger(Inbox.class);
+    private static final int LOCK_WAIT_SECONDS = 10;
+    private static final int EXPIRED_ROWS_MAX = 5000;
+    /** A lost connection, a read-only server, a full disk, too many connections, and a shutdown. */
+    private static final Pattern OUTAGE_STATES = Pattern.compile("08(?!P01)...|25006|53[013]00|57P0.");
+
+    private static final String IDENTITY = "group_id, topic, partition, record_offset, timestamp_ms";
+    private static final String FIND = "SELECT FROM tidemark_inbox WHERE (" + IDENTITY + ") = (?, ?, ?, ?, ?)";
+    private static final String ADD = "INSERT INTO tidemark_inbox (" + IDENTITY + ", expires_at)"
+            + " VALUES (?, ?, ?, ?, ?, now() + ? * interval '1 millisecond') ON CONFLICT DO NOTHING";
+    private static final String EXPIRE = """
+            DELETE FROM tidemark_inbox WHERE ctid = ANY (ARRAY(
+                SELECT ctid FROM tidemark_inbox WHERE expires_at < now() ORDER BY expires_at LIMIT ?))
+            RETURNING 1""";
+
+    /**
+     * Handles a message in a database transaction.
+     *
+     * @param <T> the type of values
+     */
+    @FunctionalInterface
+    public interface Handler<T> {
+        /**
+         * Writes on the connection, without committing or closing it. Send through an {@link Outbox}, because {@link
+         * Message#send} is rejected.
+         *
+         * @throws Exception to roll back, and fail this attempt
+         */
+        void handle(Connection connection, Message<T> message) throws Exception;
+    }
+
+    private final DataSource source;
+    private final Database database;
+    private final long retentionMs;
+    private final Thread expiry;
+    private volatile boolean isClosed;
+
+    private Inbox(DataSource source, Duration retention) throws SQLException {
+        this.source = source;
+        database = new Database(source, "tidemark_inbox");
+        retentionMs = retention.toMillis();
+        Runner runner = new Runner("tidemark-inbox", Runner.DETACHED);
+        Runnable step = this::expire;
+        expiry = runner.newThread(() -> {
+            while (!isClosed) {
+                runner.attempt(step);
+            }
+        });
+        expiry.start();
+    }
+
+    /** Opens an inbox with the {@linkplain #DEFAULT_RETENTION default retention}. */
+    public static Inbox open(DataSource source) throws SQLException {
+        return open(source, DEFAULT_RETENTION);
+    }
+
+    /**
+     * Creates the tables if they are missing, and starts a thread that deletes expired rows once a minute.
+     *
+     * @param retention how long the records that this inbox applies are remembered: 1 ms to 36,500 days
+     * @throws SQLException if the database is unreachable or not PostgreSQL, or denies the tables
+     */
+    public static Inbox open(DataSource source, Duration retention) throws SQLException {
+        if (retention.toDays() > 36_500 || retention.toMillis() < 1) {
+            throw new IllegalArgumentException("the inbox's retention must be 1 ms to 36,500 days: " + retention);
+        }
+        return new Inbox(source, retention);
+    }
+
+    /** Starts a listener that handles each new record in a transaction. An outage of the database uses no attempts. */
+    public <T> Listener start(Listener.Builder<T> listener, Handler<T> handler) {
+        return listener.temporaryIf(Inbox::isOutage).start(message -> {
+            try (Connection connection = connect();
+                    Transaction transaction = new Transaction(connection)) {
+                if (add(connection, message.group(), message.record())) {
+                    handler.handle(connection, withoutSends(message));
+                    verify(connection, message.group(), message.record());
+                    transaction.commit();
+                }
+            }
+        });
+    }
+
+    private Connection connect() throws SQLException {
+        try {
+            return source.getConnection();
+        } catch (SQLException e) {
+            throw new SQLRecoverableException("the inbox has no connection: " + e.getMessage(), e.getSQLState(), e);
+        }
+    }
+
+    private static boolean isOutage(Throwable error) {
+        // One slow statement can exceed the socket's timeout. In an outage, the next attempt fails before the handler.
+        return error instanceof SQLRecoverableException
+                || (error instanceof SQLException sql
+                        && OUTAGE_STATES
+                                .matcher(String.valueOf(sql.getSQLState()))
+                                .matches()
+                        && !(sql.getCause() instanceof SocketTimeoutException));
+    }
+
+    /**
+     * Marks a record as applied, in a transaction that the caller manages. Call {@link #verify} before the commit.
+     *
+     * @return false if the group has applied the record already, so that the caller must skip it
+     * @throws SQLRecoverableException if the insert fails, which is never the record's fault
+     * @throws IllegalStateException if the connection commits automatically
+     */
+    public boolean add(Connection connection, String group, ConsumedRecord record) throws SQLException {
+        Transaction.require(connection, "use the inbox");
+        try (PreparedStatement insert = prepare(connection, ADD, group, record)) {
+            insert.setLong(6, retentionMs);
+            insert.setQueryTimeout(LOCK_WAIT_SECONDS);
+            return insert.executeUpdate() == 1;
+        } catch (SQLException e) {
+            String advice = "57014".equals(e.getSQLState())
+                    ? "; if a frozen instance has this record in an open transaction, stop it or end its session"
+                    : "";
+            throw new SQLRecoverableException(
+                    "cannot write to the inbox: " + e.getMessage() + advice, e.getSQLState(), e);
+        }
+    }
+
+    /**
+     * Checks that the transaction of {@link #add} can still commit. After an SQL error that the handler has caught,
+     * PostgreSQL turns the commit into a rollback, and the driver reports success.
+     *
+     * @throws SQLException if the transaction has failed or was rolled back
+     */
+    public void verify(Connection connection, String group, ConsumedRecord record) throws SQLException {
+        try (PreparedStatement find = prepare(connection, FIND, group, record);
+                ResultSet found = find.executeQuery()) {
+            if (!found.next()) {
+                throw new SQLException("the handler has rolled back the inbox's transaction; throw instead", "25000");
+            }
+        }
+    }
+
+    private PreparedStatement prepare(Connection connection, String sql, String group, ConsumedRecord record)
+            throws SQLException {
+        DeadLetter.Origin origin = DeadLetter.Origin.of(record);
+        Object[] identity = {group, origin.topic(), origin.partition(), origin.offset(), origin.timestamp()};
+        return Database.prepare(connection, database.qualify(sql), identity);
+    }
+
+    /** Returns a message that rejects {@link Message#send}, whose records a skipped redelivery would lose. */
+    public static <T> Message<T> withoutSends(Message<T> message) {
+        return new Received<>(message.value(), message.record(), message.attempt(), message.group(), false);
+    }
+
+    private record Received<T>(
+            @Nullable T value, ConsumedRecord record, int attempt, String group, boolean isTransactional)
+            implements Message<T> {
+        @Override
+        public void send(ProducerRecord output) {
+            throw new IllegalStateException(
+                    "with an inbox, a crash could lose this record; send it through the outbox");
+        }
+    }
+
+    private void expire() {
+        int deleted = 0;
+        try {
+            deleted = database.query(database.qualify(EXPIRE), row -> true, EXPIRED_ROWS_MAX)
+                    .size();
+        } catch (SQLException | RuntimeException e) {
+            LOG.warn("cannot delete the inbox's expired rows, and tries again in a minute: {}", e.toString());
+        }
+        if (deleted < EXPIRED_ROWS_MAX && !isClosed) {
+            Thread.interrupted();
+            LockSupport.parkNanos(TimeUnit.MINUTES.toNanos(1));
+        }
+    }
+
+    /** Stops deleting expired rows. The listeners continue until they are closed. Idempotent. */
+    @Override
+    public void close() {
+        isClosed = true;
+        LockSupport.unpark(expiry);
+        database.stop(expiry);
+    }
+}

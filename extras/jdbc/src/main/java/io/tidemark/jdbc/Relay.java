@@ -1,0 +1,209 @@
+package io.tidemark.jdbc;
+
+import io.tidemark.client.Admin;
+import io.tidemark.client.Client;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.ConsumerRebalanceListener;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.OffsetReset;
+import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.WakeupException;
+import io.tidemark.jdbc.OutboxTable.Survey;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Runner;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps an instance in the outbox's group, and runs a {@link Term} while it owns the partition. After any error it
+ * leaves the group, so that an instance without that problem takes over. Owned by its thread, except for {@link #status}
+ * and {@link #stop}.
+ */
+final class Relay implements ConsumerRebalanceListener {
+    private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
+    private static final Duration POLL = Duration.ofSeconds(1);
+    private static final Duration STALL = Duration.ofSeconds(15);
+    private static final long WARNING_INTERVAL_NS = TimeUnit.SECONDS.toNanos(30);
+
+    /** The parts and settings of an outbox. */
+    record Setup(OutboxTable table, TopicPartition partition, ProducerConfig.Builder producer, Duration takeover) {}
+
+    private final Setup setup;
+    private final Waker waker;
+    private final Supplier<Client> connector;
+    private volatile Survey survey;
+    private volatile @Nullable Client client;
+    private volatile @Nullable Consumer consumer;
+    private volatile @Nullable Term term;
+    private volatile @Nullable Throwable failure;
+    private volatile boolean isStopped;
+    private long warnAtNs = System.nanoTime();
+
+    Relay(Setup setup, Waker waker, Supplier<Client> connector) throws SQLException {
+        this.setup = setup;
+        this.waker = waker;
+        this.connector = connector;
+        survey = setup.table.survey();
+    }
+
+    void run() {
+        while (!isStopped) {
+            try {
+                leave();
+                pauseAfterFailure();
+                if (!isStopped) {
+                    serve();
+                }
+            } catch (Throwable e) {
+                // The heap may be full, so the next round does all that allocates.
+                failure = e;
+                Runner.pause();
+            }
+        }
+    }
+
+    private void pauseAfterFailure() {
+        if (failure != null) {
+            if (System.nanoTime() - warnAtNs >= 0) {
+                warnAtNs = System.nanoTime() + WARNING_INTERVAL_NS;
+                LOG.warn("the outbox keeps its rows and tries again: topic={}", setup.partition.topic(), failure);
+            }
+            Thread.interrupted();
+            LockSupport.parkNanos(POLL.toNanos());
+        }
+    }
+
+    private void serve() throws SQLException {
+        survey = setup.table.survey();
+        String suffix = survey.groupSuffix();
+        Client known = client;
+        Client connected = known == null || known.isFailed() ? connector.get() : known;
+        client = connected;
+        Consumer member = join(connected, suffix);
+        boolean isBusy = false;
+        boolean isLast = false;
+        while (!isLast) {
+            boolean isIdle = !isStopped && poll(member, isBusy) == 0 && !isBusy;
+            // One more batch publishes what was committed just before the stop.
+            isLast = isStopped;
+            if (term == null && member.assignment().contains(setup.partition)) {
+                term = new Term(setup, connected, member);
+            }
+            survey = setup.table.survey();
+            if (!survey.groupSuffix().equals(suffix)) {
+                return;
+            }
+            Term own = term;
+            if (own != null) {
+                isBusy = own.relay(survey, member.groupPositions().offsets().get(setup.partition));
+                if (isIdle || isLast) {
+                    own.onIdle();
+                }
+            } else if (isBusy || !survey.heads().isEmpty()) {
+                isBusy = false;
+                // If the topic was deleted, no instance is the relay.
+                createTopic(connected.admin());
+            }
+            failure = null;
+        }
+    }
+
+    private static int poll(Consumer member, boolean isBusy) {
+        try {
+            return member.poll(isBusy ? Duration.ZERO : POLL, wake -> {});
+        } catch (WakeupException stopped) {
+            return 0;
+        }
+    }
+
+    private Consumer join(Client connected, String suffix) {
+        createTopic(connected.admin());
+        waker.use(connected);
+        Consumer member = connected.consumer(ConsumerConfig.builder()
+                .groupId(setup.partition.topic() + "." + suffix)
+                .sessionTimeout(setup.takeover)
+                .maxPollInterval(setup.takeover.multipliedBy(2))
+                .maxPollRecords(Integer.MAX_VALUE)
+                .autoOffsetReset(OffsetReset.EARLIEST)
+                .build());
+        consumer = member;
+        member.subscribe(List.of(setup.partition.topic()), this);
+        return member;
+    }
+
+    /** Looks first, so that the right to create the topic is needed only if it is missing. */
+    private void createTopic(Admin admin) {
+        if (!admin.listTopics().contains(setup.partition.topic())) {
+            admin.createTopic(NewTopic.builder(setup.partition.topic())
+                    .partitions(1)
+                    .setting("cleanup.policy", "delete")
+                    .setting("segment.bytes", "1048576")
+                    .setting("retention.bytes", "1048576")
+                    .ifNotExists()
+                    .build());
+        }
+    }
+
+    @Override
+    public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
+        Term ended = term;
+        term = null;
+        if (ended != null) {
+            ended.close();
+        }
+    }
+
+    @Override
+    public void onPartitionsLost(Collection<TopicPartition> partitions) {
+        onPartitionsRevoked(partitions);
+    }
+
+    private void leave() {
+        onPartitionsRevoked(List.of());
+        Consumer member = consumer;
+        if (member != null) {
+            member.closeWithoutCommit();
+            consumer = null;
+        }
+    }
+
+    void cleanUp(boolean closesClient) {
+        leave();
+        Client connected = client;
+        if (closesClient && connected != null) {
+            connected.close(Duration.ZERO);
+        }
+    }
+
+    void stop() {
+        isStopped = true;
+        Consumer member = consumer;
+        if (member != null) {
+            member.wakeup();
+        }
+    }
+
+    OutboxStatus status() {
+        Survey last = survey;
+        Term own = term;
+        Duration since = Duration.ofNanos(System.nanoTime() - last.atNs());
+        Duration age = last.heads().stream()
+                .map(head -> since.plusMillis(head.ageMs()))
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+        String stall = since.compareTo(STALL) > 0 ? "the database or the cluster does not reply" : null;
+        String error = isStopped ? "the outbox is closed" : Objects.toString(failure, stall);
+        return new OutboxStatus(own != null, age, own == null ? List.of() : own.held(), error);
+    }
+}

@@ -1,0 +1,127 @@
+package io.tidemark.jdbc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.Listener;
+import io.tidemark.client.Message;
+import io.tidemark.client.Producer;
+import io.tidemark.client.RecordHeader;
+import io.tidemark.client.RecordPosition;
+import io.tidemark.client.ResendOptions;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("slow")
+class InboxTest extends DatabaseCase {
+    private Inbox inbox;
+    private Producer producer;
+
+    @BeforeEach
+    void open() throws SQLException {
+        inbox = closing(Inbox.open(pool));
+        producer = closing(client.producer());
+        sql("CREATE TABLE bills (id serial, text text)");
+    }
+
+    private static void bill(Connection connection, Message<String> message) throws SQLException {
+        Sql.run(connection, "INSERT INTO bills (text) VALUES ('" + message.group() + " " + message.value() + "')");
+    }
+
+    private List<String> bills() {
+        return sql("SELECT text FROM bills ORDER BY id");
+    }
+
+    private static void awaitHandled(long count, Listener listener) {
+        await(count, () -> listener.status().handled());
+    }
+
+    @Test
+    void shouldApplyOnceThroughRetriesResendsAndAReset() {
+        String dead = name + ".dead";
+        client.admin().createTopic(dead, 1, 1);
+        AtomicBoolean isFixed = new AtomicBoolean();
+        Listener good = closing(inbox.start(client.listen(topic, "good"), InboxTest::bill));
+        Listener bad = closing(inbox.start(
+                client.listen(topic, "bad").retryAfter(Duration.ofMillis(1)).deadLetters(dead),
+                (connection, message) -> {
+                    bill(connection, message);
+                    if (!isFixed.get() || message.attempt() == 1) {
+                        throw new IOException("broken");
+                    }
+                }));
+        producer.send(topic, "k", "v").join();
+        for (int round = 1; round <= 2; round++) {
+            await(1, () -> records(dead).size());
+            isFixed.set(round == 2);
+            client.resendDeadLetters(dead, ResendOptions.ALL);
+        }
+        awaitHandled(3, good);
+        await(2, () -> bills().size());
+        bad.close();
+        client.admin().deleteConsumerGroup("bad");
+        awaitHandled(3, closing(inbox.start(client.listen(topic, "bad"), InboxTest::bill)));
+        assertEquals(List.of("bad v", "good v"), bills().stream().sorted().toList());
+
+        List<RecordHeader> forwarded = records(name).get(2).headers();
+        assertEquals(1, forwarded.size());
+        producer.send(topic.record("k", "next").withHeaders(forwarded)).join();
+        await(4, () -> bills().size());
+    }
+
+    @Test
+    void shouldFailAnAttemptThatCannotCommit() {
+        Listener.Builder<String> builder = client.listen(topic, name).attempts(4, Duration.ZERO);
+        Listener listener = closing(inbox.start(builder, (connection, message) -> {
+            Sql.run(connection, "INSERT INTO bills (text) VALUES (" + message.attempt() + ")");
+            switch (message.attempt()) {
+                case 1 -> assertThrows(SQLException.class, () -> Sql.run(connection, "SELECT 1 / 0"));
+                case 2 -> connection.rollback();
+                case 3 -> message.send(topic, "k", "lost");
+                default -> {}
+            }
+        }));
+        producer.send(topic, "k", "v").join();
+        awaitHandled(1, listener);
+        assertEquals(List.of("4"), bills());
+    }
+
+    @Test
+    void shouldUseNoAttemptForALostConnection() {
+        AtomicInteger calls = new AtomicInteger();
+        closing(inbox.start(
+                client.listen(topic, name).attempts(1).deadLetters(name + ".dead"), (connection, message) -> {
+                    bill(connection, message);
+                    if (calls.incrementAndGet() == 1) {
+                        Sql.run(connection, "SELECT pg_terminate_backend(pg_backend_pid())");
+                    }
+                }));
+        producer.send(topic, "k", "v").join();
+        await(List.of(name + " v"), this::bills);
+    }
+
+    // The two records have one position, as after the topic was recreated.
+    @Test
+    void shouldDeleteOnlyExpiredRows() throws SQLException {
+        RecordPosition position = new RecordPosition(name, 0, 0);
+        try (Inbox brief = Inbox.open(pool, Duration.ofMillis(1));
+                Connection connection = pool.getConnection()) {
+            assertTrue(brief.add(connection, name, new ConsumedRecord(position, 1, null, null, List.of())));
+            assertTrue(inbox.add(connection, name, new ConsumedRecord(position, 2, null, null, List.of())));
+            connection.commit();
+        }
+        sql("INSERT INTO tidemark_inbox SELECT '', '', 0, n, 0, now() FROM generate_series(1, 5001) n");
+        closing(Inbox.open(pool));
+        await(List.of("2"), () -> sql("SELECT DISTINCT timestamp_ms FROM tidemark_inbox"));
+    }
+}

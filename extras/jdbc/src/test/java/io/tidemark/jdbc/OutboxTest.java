@@ -1,0 +1,248 @@
+package io.tidemark.jdbc;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.client.Client;
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.DeadLetter;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.Topic;
+import io.tidemark.client.ValueCodec;
+import io.tidemark.jdbc.OutboxStatus.HeldRow;
+import io.tidemark.watchdog.Sampled;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Tag("slow")
+class OutboxTest extends DatabaseCase {
+    private Outbox start(DataSource source) throws SQLException {
+        return closing(Outbox.builder(source, name).start(client));
+    }
+
+    private Outbox start(Steps steps) throws SQLException {
+        return closing(
+                Outbox.builder(steps.watch(DataSource.class, pool), name).start(steps.watch(Client.class, client)));
+    }
+
+    private static void send(Outbox outbox, DataSource source, ProducerRecord... records) throws SQLException {
+        try (Connection connection = source.getConnection()) {
+            for (ProducerRecord record : records) {
+                outbox.send(connection, record);
+            }
+            connection.commit();
+        }
+    }
+
+    private void awaitRows(String... ids) {
+        await(List.of(ids), () -> sql("SELECT id FROM tidemark_outbox ORDER BY id"));
+    }
+
+    private static void awaitHeld(Outbox outbox, Long... ids) {
+        await(
+                List.of(ids),
+                () -> outbox.status().held().stream().map(HeldRow::id).sorted().toList());
+    }
+
+    @Test
+    void shouldPublishALateCommitButNoRollback() throws SQLException {
+        Outbox outbox = start(pool);
+        try (Connection slow = schema(pool.getSchema()).getConnection()) {
+            outbox.send(slow, topic.record("a", "undone"));
+            slow.rollback();
+            Sql.run(slow, "SET LOCAL search_path = public");
+            outbox.send(slow, topic.record("a", "late"));
+            send(outbox, pool, topic.record("b", "early"));
+            awaitRows();
+            slow.commit();
+        }
+        outbox.close();
+        assertEquals(List.of("early", "late"), values(name));
+    }
+
+    @Test
+    void shouldKeepEveryPartOfARecord() throws SQLException {
+        client.admin().addPartitions(name, 3);
+        ProducerRecord sent = topic.record(null, null)
+                .withPartition(2)
+                .withTimestamp(7)
+                .withHeader("ü", new byte[] {0})
+                .withHeader("ü", null)
+                .withHeader("", new byte[0]);
+        send(start(pool), pool, new DeadLetter.Origin("forwarded", 0, 0, 0).addTo(sent));
+        awaitRows();
+
+        ConsumedRecord got = records(name).get(0);
+        assertEquals(
+                Arrays.asList(2, 7L, null, null),
+                Arrays.asList(got.partition(), got.timestamp(), got.key(), got.value()));
+        assertEquals(
+                List.of("ü[0]", "ünull", "[]"),
+                got.headers().stream()
+                        .map(header -> header.key() + Arrays.toString(header.value()))
+                        .toList());
+    }
+
+    @Test
+    void shouldRejectMisuse() throws SQLException {
+        Outbox outbox = start(pool);
+        assertThrows(IllegalArgumentException.class, () -> Outbox.builder(pool, "a'b"));
+        assertThrows(IllegalArgumentException.class, () -> send(outbox, pool, new ProducerRecord("a b", null)));
+        ProducerRecord huge = new ProducerRecord(name, new byte[(15 << 20) + 1]);
+        assertThrows(IllegalArgumentException.class, () -> send(outbox, pool, huge));
+        try (Connection connection = pool.getConnection()) {
+            connection.setAutoCommit(true);
+            Exception e =
+                    assertThrows(IllegalStateException.class, () -> outbox.send(connection, topic.record("", "")));
+            assertTrue(e.getMessage().contains("outside a database transaction"), e::toString);
+        }
+    }
+
+    @Test
+    void shouldPublishSparseIdsInOrder() throws SQLException {
+        Outbox outbox = start(pool);
+        sql("ALTER TABLE tidemark_outbox ALTER id SET INCREMENT BY 1000000000000000");
+        List<String> sent = IntStream.range(0, 1000).mapToObj(Integer::toString).toList();
+        send(outbox, pool, sent.stream().map(value -> topic.record("k", value)).toArray(ProducerRecord[]::new));
+        awaitRows();
+        assertEquals(sent, values(name));
+    }
+
+    @Test
+    void shouldSpareARowThatReusesTheIdOfAReceipt() throws SQLException {
+        OutboxTable table = new OutboxTable(new Database(pool, "tidemark_outbox"), name);
+        Outbox closed = start(pool);
+        closed.close();
+        send(closed, pool, topic.record("k", "same"));
+        Receipt receipt = Receipt.of(table.read(List.of(name), List.of(), 1));
+        sql("TRUNCATE tidemark_outbox RESTART IDENTITY");
+        send(closed, pool, topic.record("k", "same"));
+
+        table.delete(receipt);
+        assertEquals(List.of("1"), sql("SELECT id FROM tidemark_outbox"));
+    }
+
+    @ParameterizedTest
+    @Sampled
+    @ValueSource(strings = {"commitTransaction", "committed", "read", "flush", "sendOffsets", "delete"})
+    void shouldPublishOnceAfterAnError(String failing) throws SQLException {
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        Outbox outbox = start(step -> {
+            if (step.equals(failing) && !hasFailed.getAndSet(true)) {
+                throw new OutOfMemoryError("injected");
+            }
+        });
+        send(outbox, pool, topic.record("k", "once"));
+        awaitRows();
+        await(true, () -> hasFailed.get() && outbox.status().error() == null);
+        assertEquals(List.of("once"), values(name));
+    }
+
+    @Test
+    void shouldHoldOnlyTheKeyOrTopicOfABadRow() throws SQLException {
+        Topic<String> missing = Topic.of(name + "-missing", ValueCodec.utf8());
+        Outbox outbox = start(pool);
+        send(
+                outbox,
+                pool,
+                topic.record("a", "a1"),
+                topic.record("a", "x".repeat(2 << 20)),
+                topic.record("a", "a3"),
+                missing.record("m", "m1"),
+                topic.record("b", "b1").withPartition(9),
+                topic.record("b", "b2"),
+                topic.record("c", "c1"));
+        awaitHeld(outbox, 2L, 4L, 5L);
+        awaitRows("2", "3", "4", "5", "6");
+        assertFalse(outbox.status().oldestAge().isZero());
+
+        client.admin().alterTopic(name, Map.of("max.message.bytes", "3MiB"));
+        client.admin().createTopic(missing.name(), 1, 1);
+        awaitRows("5", "6");
+        sql("DELETE FROM tidemark_outbox WHERE id = 5");
+        awaitRows();
+        awaitHeld(outbox);
+        assertEquals(List.of("a1", "c1", "xxxxxxxx", "a3", "b2"), values(name));
+        assertEquals(List.of("m1"), values(missing.name()));
+    }
+
+    @Test
+    void shouldHoldATopicThatRejectsTooManyKeys() throws SQLException {
+        client.admin().alterTopic(name, Map.of("message.timestamp.before.max.ms", "1000"));
+        Outbox outbox = start(pool);
+        int count = Holds.KEYS_MAX + 5;
+        send(
+                outbox,
+                pool,
+                IntStream.range(0, count)
+                        .mapToObj(i -> topic.record("k" + i, "").withTimestamp(1))
+                        .toArray(ProducerRecord[]::new));
+        await(true, () -> outbox.status().held().stream().anyMatch(HeldRow::holdsTopic));
+        await(Holds.KEYS_MAX + 1, () -> outbox.status().held().size());
+
+        client.admin().alterTopic(name, Map.of("message.timestamp.before.max.ms", "9000000000000"));
+        awaitRows();
+        assertEquals(count, values(name).size());
+    }
+
+    @Test
+    void shouldSeparateNamesAndDatabases() throws SQLException {
+        DataSource other = schema(name);
+        send(start(pool), pool, topic.record("k", "a"));
+        send(start(other), other, topic.record("k", "b"));
+        send(closing(Outbox.builder(pool, name + "x").start(client)), pool, topic.record("k", "c"));
+        awaitRows();
+        await(List.of("a", "b", "c"), () -> values(name).stream().sorted().toList());
+    }
+
+    @Test
+    void shouldTakeRecordsBeforeItHasAClient() throws SQLException {
+        CompletableFuture<String> address = new CompletableFuture<>();
+        Outbox outbox = closing(Outbox.builder(pool, name).start(() -> Client.connect(address.getNow(""))));
+        send(outbox, pool, topic.record("k", "kept"));
+        await(true, () -> outbox.status().error() != null);
+        address.complete(brokers.broker(1).address());
+        await(List.of("kept"), () -> values(name));
+    }
+
+    @Test
+    void shouldCreateTheTablesConcurrentlyAndNeedNoRightOnceTheyExist() throws Exception {
+        String schema = '"' + pool.getSchema() + '"';
+        sql("REVOKE CREATE ON SCHEMA " + schema + " FROM tidemark");
+        Exception denied = assertThrows(SQLException.class, () -> start(pool));
+        assertTrue(denied.getMessage().contains("grant CREATE"), denied::toString);
+        sql("GRANT CREATE ON SCHEMA " + schema + " TO tidemark");
+
+        List<Callable<Outbox>> starts = Stream.generate(() -> schema(pool.getSchema()))
+                .limit(4)
+                .<Callable<Outbox>>map(source -> () -> start(source))
+                .toList();
+        ExecutorService threads = Executors.newCachedThreadPool();
+        closing(threads::shutdown);
+        for (Future<Outbox> started : threads.invokeAll(starts)) {
+            started.get().close();
+        }
+        sql("REVOKE CREATE ON SCHEMA " + schema + " FROM tidemark;" + "REVOKE UPDATE ON ALL TABLES IN SCHEMA " + schema
+                + " FROM tidemark");
+        send(start(pool), pool, topic.record("k", "v"));
+        awaitRows();
+    }
+}
