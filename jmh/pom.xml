@@ -64,6 +64,10 @@
       <artifactId>tidemark-jdbc</artifactId>
     </dependency>
     <dependency>
+      <groupId>com.zaxxer</groupId>
+      <artifactId>HikariCP</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-kafka</artifactId>
       <scope>runtime</scope>

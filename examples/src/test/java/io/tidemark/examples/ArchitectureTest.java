@@ -24,6 +24,7 @@ final class ArchitectureTest {
                     "io.tidemark.spring",
                     "io.tidemark.broker",
                     "io.tidemark.client",
+                    "io.tidemark.jdbc",
                     "io.tidemark.log",
                     "io.tidemark.log.io",
                     "io.tidemark.metrics",

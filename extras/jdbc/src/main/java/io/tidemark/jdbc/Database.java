@@ -118,13 +118,13 @@ final class Database {
     /** Gives the thread that runs the queries time to end, and then breaks its waits. */
     void stop(Thread thread) {
         boolean isInterrupted = Thread.interrupted();
-        for (int round = 0; round < 4 && thread.isAlive(); round++) {
+        for (int round = 0; round < 10 && thread.isAlive(); round++) {
             try {
                 if (round > 0) {
                     thread.interrupt();
                     abort();
                 }
-                thread.join(STOP_WAIT_MS);
+                thread.join(round == 0 ? STOP_WAIT_MS : STOP_WAIT_MS / 8);
             } catch (InterruptedException e) {
                 isInterrupted = true;
             }

@@ -60,7 +60,7 @@ final class Holds {
         for (TopicDescription topic : admin.describeTopics()) {
             writable.add(topic.name());
             for (PartitionDescription partition : topic.partitions()) {
-                if (partition.leader() < 0 || partition.isBelowMinIsr()) {
+                if (partition.leader() < 0 || !partition.offlineReason().isEmpty() || partition.isBelowMinIsr()) {
                     writable.remove(topic.name());
                     problems.put(topic.name(), "a partition is offline or below its minimum ISR; start its brokers");
                 }

@@ -99,7 +99,10 @@ public final class Outbox implements AutoCloseable {
         return relay.status();
     }
 
-    /** Gives the relay 2 s for a last batch, and ends the threads. Other rows stay for another instance. Idempotent. */
+    /**
+     * Gives the relay 2 s for a last batch, and ends the threads. Other rows stay for another instance. Returns within
+     * 5 s, even if the data source ignores interrupts; the relay's thread then ends when that call does. Idempotent.
+     */
     @Override
     public void close() {
         waker.stop(wakerThread);

@@ -35,9 +35,12 @@ final class OutboxTable {
             SELECT suffix, topic, id, (extract(epoch FROM clock_timestamp() - created_at) * 1000)::bigint
             FROM head LIMIT ?""";
 
-    /** With an equality in place of BETWEEN, the planner may walk the primary key through other topics' rows. */
+    /**
+     * With an equality in place of BETWEEN, the planner may walk the primary key through other topics' rows. For an
+     * empty array of ids, it may walk the whole other index.
+     */
     private static final String READ = """
-            WITH held AS MATERIALIZED (SELECT id, topic, key FROM tidemark_outbox WHERE id = ANY (?))
+            WITH held AS MATERIALIZED (SELECT id, topic, key FROM tidemark_outbox WHERE id = ANY (? || 0::bigint))
             SELECT * FROM (
                 SELECT free.*, sum(bytes) OVER (ORDER BY id) - bytes AS bytes_before
                 FROM unnest(?) wanted, LATERAL (
@@ -49,7 +52,11 @@ final class OutboxTable {
                     ORDER BY topic, id LIMIT ?) free) batch
             WHERE bytes_before < ? ORDER BY id""";
 
-    private static final String DELETE = """
+    /** IS TRUE makes the planner hash the nonces, whatever its statistics say. */
+    private static final String DELETE =
+            "DELETE FROM tidemark_outbox WHERE id = ANY (?) AND (nonce IN (SELECT unnest(?))) IS TRUE";
+
+    private static final String DELETE_RECEIPT = """
             DELETE FROM tidemark_outbox
             WHERE id = ANY (?) AND (SELECT sum(nonce) FROM tidemark_outbox WHERE id = ANY (?)) = ?""";
 
@@ -108,11 +115,20 @@ final class OutboxTable {
         return database.query(database.qualify(READ), Row::read, values);
     }
 
+    /** Deletes those of the rows that still exist. An operator may have deleted others. */
+    void delete(List<Row> rows) throws SQLException {
+        long[] ids = rows.stream().mapToLong(Row::id).toArray();
+        long[] nonces = rows.stream().mapToLong(Row::nonce).toArray();
+        if (ids.length > 0) {
+            database.execute(database.qualify(DELETE), ids, nonces);
+        }
+    }
+
     /** Deletes all rows of a receipt, or none if its ids belong to other rows now. */
     void delete(Receipt receipt) throws SQLException {
         long[] ids = array(receipt.ids());
         if (ids.length > 0) {
-            database.execute(database.qualify(DELETE), ids, ids, receipt.nonceSum());
+            database.execute(database.qualify(DELETE_RECEIPT), ids, ids, receipt.nonceSum());
         }
     }
 

@@ -133,7 +133,7 @@ final class Relay implements ConsumerRebalanceListener {
         Consumer member = connected.consumer(ConsumerConfig.builder()
                 .groupId(setup.partition.topic() + "." + suffix)
                 .sessionTimeout(setup.takeover)
-                .maxPollInterval(setup.takeover.multipliedBy(2))
+                .maxPollInterval(setup.takeover.multipliedBy(6))
                 .maxPollRecords(Integer.MAX_VALUE)
                 .autoOffsetReset(OffsetReset.EARLIEST)
                 .build());

@@ -83,15 +83,15 @@ final class Term implements AutoCloseable {
         }
         Producer sender = producer;
         Receipt receipt = Receipt.of(rows);
+        List<Row> batch = rows.subList(0, receipt.ids().size());
         sender.beginTransaction();
-        Map<Row, Throwable> failures =
-                send(sender, rows.subList(0, receipt.ids().size()));
+        Map<Row, Throwable> failures = send(sender, batch);
         if (failures.isEmpty()) {
             OffsetAndMetadata offset = new OffsetAndMetadata(position, receipt.text());
             sender.sendOffsets(membership.withOffsets(Map.of(setup.partition(), offset)));
             sender.commitTransaction();
             committedPosition = position;
-            setup.table().delete(receipt);
+            setup.table().delete(batch);
             return;
         }
         Throwable first = failures.values().iterator().next();

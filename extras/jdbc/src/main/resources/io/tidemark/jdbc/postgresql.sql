@@ -12,9 +12,10 @@ CREATE TABLE IF NOT EXISTS tidemark_outbox (
     timestamp_ms bigint,
     key bytea,
     value bytea,
-    headers bytea NOT NULL,
-    UNIQUE (name, topic, id)
+    headers bytea NOT NULL
 ) WITH (autovacuum_vacuum_scale_factor = 0, autovacuum_vacuum_threshold = 10000, vacuum_truncate = false);
+-- The condition keeps the planner from scanning this whole index for an id, while it takes the table for empty.
+CREATE INDEX IF NOT EXISTS tidemark_outbox_topic ON tidemark_outbox (name, topic, id) WHERE name IS NOT NULL;
 
 -- Gives each outbox of this database a consumer group of its own.
 CREATE TABLE IF NOT EXISTS tidemark_outbox_group (

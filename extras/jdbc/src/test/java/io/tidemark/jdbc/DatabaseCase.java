@@ -98,6 +98,10 @@ abstract class DatabaseCase {
         for (AutoCloseable resource : opened) {
             resource.close();
         }
+        assertNoThread();
+    }
+
+    static void assertNoThread() {
         Stream<String> threads = Thread.getAllStackTraces().keySet().stream().map(Thread::getName);
         assertEquals(
                 List.of(),

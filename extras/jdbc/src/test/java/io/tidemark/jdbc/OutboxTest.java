@@ -8,12 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.DeadLetter;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.jdbc.OutboxStatus.HeldRow;
 import io.tidemark.watchdog.Sampled;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
@@ -132,12 +135,86 @@ class OutboxTest extends DatabaseCase {
         Outbox closed = start(pool);
         closed.close();
         send(closed, pool, topic.record("k", "same"));
-        Receipt receipt = Receipt.of(table.read(List.of(name), List.of(), 1));
+        List<Row> published = table.read(List.of(name), List.of(), 1);
         sql("TRUNCATE tidemark_outbox RESTART IDENTITY");
         send(closed, pool, topic.record("k", "same"));
 
-        table.delete(receipt);
+        table.delete(published);
+        table.delete(Receipt.of(published));
         assertEquals(List.of("1"), sql("SELECT id FROM tidemark_outbox"));
+    }
+
+    @Test
+    void shouldRepeatNothingIfAnOperatorDeletesARowOfTheBatch() throws SQLException {
+        Outbox outbox = start(step -> {
+            if (step.equals("flush")) {
+                sql("DELETE FROM tidemark_outbox WHERE id = 1");
+            }
+        });
+        send(outbox, pool, topic.record("k", "a"), topic.record("k", "b"));
+        awaitRows();
+        assertEquals(List.of("a", "b"), values(name));
+    }
+
+    @Test
+    void shouldContinueAfterItsTopicWasDeleted() throws SQLException {
+        Outbox outbox = start(pool);
+        await(true, () -> outbox.status().isRelay());
+        client.admin().deleteTopic(name + ".outbox");
+        await(
+                true,
+                () -> !outbox.status().isRelay() || client.admin().listTopics().contains(name + ".outbox"));
+        send(outbox, pool, topic.record("k", "a"));
+        awaitRows();
+        await(true, () -> client.admin().listTopics().contains(name + ".outbox"));
+        assertEquals(List.of("a"), values(name));
+    }
+
+    @Test
+    void shouldRejectAnotherDatabase() {
+        Class<?>[] types = {DataSource.class, Connection.class, DatabaseMetaData.class};
+        Object other = Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                types,
+                (self, method, arguments) -> method.getReturnType() == String.class ? "H2" : self);
+        Exception e = assertThrows(SQLException.class, () -> start((DataSource) other));
+        assertEquals("the outbox and the inbox need PostgreSQL: database=H2", e.getMessage());
+    }
+
+    @Test
+    void shouldHoldAnOfflineTopicWithoutSendingToIt() throws SQLException {
+        startBroker(2);
+        String offline = name + "-offline";
+        client.admin()
+                .createTopic(NewTopic.builder(offline)
+                        .assignment(List.of(List.of(2)))
+                        .build());
+        brokers.abort(2);
+        await(
+                false,
+                () -> client.admin()
+                        .describeTopic(offline)
+                        .partitions()
+                        .get(0)
+                        .offlineReason()
+                        .isEmpty());
+        Outbox outbox = start(pool);
+        send(outbox, pool, new ProducerRecord(offline, null), topic.record("k", "v"));
+        awaitRows("1");
+        assertTrue(outbox.status().held().toString().contains("start its brokers"));
+    }
+
+    @Test
+    @Tag("long")
+    void shouldEndItsThreadsWhileAQueryWaits() throws SQLException {
+        Outbox outbox = start(pool);
+        try (Connection locker = schema(pool.getSchema()).getConnection()) {
+            Sql.run(locker, "LOCK tidemark_outbox");
+            DataSource observer = schema(name);
+            await(List.of("1"), () -> Sql.run(observer, "SELECT 1 FROM pg_locks WHERE NOT granted"));
+            outbox.close();
+            assertNoThread();
+        }
     }
 
     @ParameterizedTest

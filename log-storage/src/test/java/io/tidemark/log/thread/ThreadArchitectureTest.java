@@ -34,6 +34,7 @@ class ThreadArchitectureTest {
                 "replication",
                 "extras/coordination-postgres",
                 "extras/kafka",
+                "extras/jdbc",
                 "extras/junit",
                 "extras/micrometer",
                 "extras/remote-s3",

@@ -302,6 +302,7 @@ final class PackagingIT {
                         "extras/kafka",
                         "extras/coordination-postgres",
                         "extras/remote-s3",
+                        "extras/jdbc",
                         "extras/junit",
                         "extras/statemachine",
                         "extras/spring-boot-starter")
@@ -431,6 +432,7 @@ final class PackagingIT {
         "coordination-etcd, io/tidemark/coordination/etcd/EtcdCoordinationProvider",
         "extras/coordination-postgres, io/tidemark/coordination/postgres/PostgresCoordination",
         "extras/statemachine, io/tidemark/statemachine/Replicated",
+        "extras/jdbc, io/tidemark/jdbc/Outbox",
         "replication, io/tidemark/broker/Broker"
     })
     void shouldPackageSourcesAndJavadoc(String module, String type) throws IOException {
