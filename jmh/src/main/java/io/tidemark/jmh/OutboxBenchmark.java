@@ -25,6 +25,7 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
+import org.openjdk.jmh.infra.BenchmarkParams;
 
 /** How fast rows get from an outbox to a listener, over three brokers in this JVM and a PostgreSQL server beside it. */
 @Fork(3)
@@ -43,13 +44,11 @@ public class OutboxBenchmark {
     private HikariDataSource pool;
     private Outbox outbox;
 
-    /** Rows that become visible together. */
-    @State(Scope.Thread)
-    public static class Backlog {
-        /** Inserts the rows. */
-        @Setup(Level.Invocation)
-        public void fill(OutboxBenchmark benchmark) throws SQLException {
-            try (Connection connection = benchmark.pool.getConnection();
+    /** Commits the backlog for {@link #drain}. */
+    @Setup(Level.Invocation)
+    public void fill(BenchmarkParams benchmark) throws SQLException {
+        if (benchmark.getBenchmark().endsWith("drain")) {
+            try (Connection connection = pool.getConnection();
                     Statement insert = connection.createStatement()) {
                 insert.execute("INSERT INTO tidemark_outbox (name, topic, key, value, headers) SELECT 'shop', 'orders',"
                         + " n::text::bytea, '" + VALUE + "', '' FROM generate_series(1, " + BACKLOG + ") n");
@@ -94,7 +93,7 @@ public class OutboxBenchmark {
     /** Waits for the records of a backlog. */
     @Benchmark
     @OperationsPerInvocation(BACKLOG)
-    public void drain(Backlog backlog) throws InterruptedException {
+    public void drain() throws InterruptedException {
         outbox.wake();
         await(received, BACKLOG);
     }

@@ -126,11 +126,11 @@ final class Term implements AutoCloseable {
         return failures;
     }
 
-    /** Closes the producer, which aborts its transaction. */
+    /** Closes the producer, with time to abort its transaction, for which readers wait. */
     @Override
     public void close() {
         if (producer != null) {
-            producer.close(Duration.ZERO);
+            producer.close(Duration.ofSeconds(1));
             producer = null;
         }
     }

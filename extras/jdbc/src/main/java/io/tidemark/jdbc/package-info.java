@@ -1,6 +1,6 @@
 /**
- * Joins records to the transactions of a PostgreSQL database. An {@link Outbox} publishes a record if its transaction
- * commits, and an {@link Inbox} applies a record once.
+ * Start with {@link Outbox}, which publishes a record if a PostgreSQL transaction commits, and {@link Inbox}, which
+ * applies a record to the database once.
  */
 @NullMarked
 package io.tidemark.jdbc;

@@ -8,7 +8,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Admin;
-import io.tidemark.client.MemberDescription;
 import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.watchdog.TestSeed;
@@ -23,9 +22,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -124,6 +121,7 @@ class OutboxFaultTest {
     }
 
     @Test
+    @Tag("sample-postgres")
     void shouldBillEachCommittedOrderOnce() throws Exception {
         survive(FAULTS);
     }
@@ -168,7 +166,10 @@ class OutboxFaultTest {
                 await(3, () -> admin.describeCluster().brokers().size());
                 Shop.signal(fault.substring(0, 4), Stream.of(broker.toHandle()));
                 awaitRelay();
-                if (!resume(broker)) {
+                if (fault.startsWith("STOP")) {
+                    Shop.signal("CONT", Stream.of(broker.toHandle()));
+                } else {
+                    broker.waitFor();
                     startBroker();
                 }
             }
@@ -191,25 +192,15 @@ class OutboxFaultTest {
             shops.remove(victim);
             startShop();
         } else {
-            // Until the listeners have lost a member, the signal may not even have arrived.
-            Set<String> members = billingMembers();
-            await(false, () -> billingMembers().containsAll(members));
+            await(
+                    false,
+                    () -> admin.describeConsumerGroup("billing")
+                            .members()
+                            .toString()
+                            .contains("shop-" + victim.pid() + "-"));
             awaitRelay();
-            resume(victim);
+            Shop.signal("CONT", Stream.of(victim.toHandle()));
         }
-    }
-
-    private Set<String> billingMembers() {
-        return admin.describeConsumerGroup("billing").members().stream()
-                .map(MemberDescription::memberId)
-                .collect(Collectors.toSet());
-    }
-
-    private static boolean resume(Process process) throws Exception {
-        if (process.isAlive()) {
-            Shop.signal("CONT", Stream.of(process.toHandle()));
-        }
-        return process.isAlive();
     }
 
     /** Lasts until a login has timed out. */

@@ -157,6 +157,7 @@ class OutboxTest extends DatabaseCase {
     }
 
     @Test
+    @Tag("long")
     void shouldContinueAfterItsTopicWasDeleted() throws SQLException {
         Outbox outbox = start(pool);
         await(true, () -> outbox.status().isRelay());

@@ -36,7 +36,8 @@ final class Shop {
         Steps inboxSteps = step -> steps.after("inbox." + step);
         Listener.Builder<String> billing = client.listen(ORDERS, "billing")
                 .stopTimeout(TAKEOVER)
-                .consumer(config -> config.sessionTimeout(TAKEOVER));
+                .consumer(config -> config.sessionTimeout(TAKEOVER)
+                        .groupInstanceId("shop-" + ProcessHandle.current().pid() + "-"));
         Inbox.open(inboxSteps.watch(DataSource.class, pool)).start(billing, (connection, message) -> {
             Sql.run(
                     connection,

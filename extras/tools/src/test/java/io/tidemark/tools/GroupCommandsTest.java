@@ -292,8 +292,10 @@ final class GroupCommandsTest {
         assertEquals(List.of("resent 3, deleted 3 from dead"), succeed("dead-letters resend dead"));
         assertEquals(List.of(), succeed("dead-letters list dead"));
         assertEquals(
-                List.of("\t1", "\t1", "\t3", "\t5", "\t7", "\t9"),
-                succeed("consume jobs --partition 1 --from 5 --max 6 --with-headers"));
+                List.of("0\t1", "0\t1", "1\t3", "2\t5", "3\t7", "4\t9"),
+                succeed("consume jobs --partition 1 --from 5 --max 6 --with-headers").stream()
+                        .map(line -> line.replaceFirst("tidemark.origin=jobs 1 (\\d) \\d+ \\w+", "$1"))
+                        .toList());
     }
 
     private void send(int number) {

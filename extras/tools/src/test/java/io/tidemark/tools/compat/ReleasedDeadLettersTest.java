@@ -44,6 +44,8 @@ class ReleasedDeadLettersTest {
                     .start(message -> handled.add(SampleDeadLetters.line(message.record())))) {
                 Await.until(() -> handled + " " + listener.status(), () -> handled.size() >= failed.size());
             }
+            // A resend adds this header after the record's own.
+            handled.replaceAll(line -> line.replaceFirst("(, )?tidemark.origin=orders [\\w ]+]$", "]"));
             // Only the order within a partition is fixed.
             handled.sort(Comparator.comparing(line -> line.substring(0, line.indexOf(' '))));
             assertEquals(failed, handled);
