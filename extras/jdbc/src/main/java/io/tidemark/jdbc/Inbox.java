@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * Listener billing = inbox.start(client.listen(orders, "billing"), (connection, message) -> bill(connection, message));
  * }</pre>
  *
- * <p>The handler's transaction also inserts the group and the record's {@linkplain DeadLetter.Origin origin}. Until that
- * row expires, the group skips the record and its resent copies.
+ * <p>The handler's transaction also inserts the group and the record's {@linkplain DeadLetter.Origin origin}. Until
+ * that row expires, the group skips the record and its resent copies.
  */
 public final class Inbox implements AutoCloseable {
     /** How long a record is remembered by default: 14 days. */

@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps an instance in the outbox's group, and runs a {@link Term} while it owns the partition. After any error it
- * leaves the group, so that an instance without that problem takes over. Owned by its thread, except for {@link #status}
- * and {@link #stop}.
+ * leaves the group, so that an instance without that problem takes over. Owned by its thread, except for
+ * {@link #status} and {@link #stop}.
  */
 final class Relay implements ConsumerRebalanceListener {
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
@@ -202,7 +202,7 @@ final class Relay implements ConsumerRebalanceListener {
                 .map(head -> since.plusMillis(head.ageMs()))
                 .max(Comparator.naturalOrder())
                 .orElse(Duration.ZERO);
-        String stall = since.compareTo(STALL) > 0 ? "the database or the cluster does not reply" : null;
+        String stall = since.compareTo(STALL) > 0 ? "waiting for the database or the cluster; check both" : null;
         String error = isStopped ? "the outbox is closed" : Objects.toString(failure, stall);
         return new OutboxStatus(own != null, age, own == null ? List.of() : own.held(), error);
     }

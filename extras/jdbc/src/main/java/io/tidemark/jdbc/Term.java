@@ -101,7 +101,8 @@ final class Term implements AutoCloseable {
             throw (TidemarkException) first;
         }
         failures.forEach((row, error) -> holds.add(row, error, retried, System.nanoTime()));
-        if (failures.values().stream().anyMatch(error -> error instanceof TidemarkException e && e.retriable())) {
+        // An abort waits for all partitions of the batch, and one may be offline. Retries must not use up ids, though.
+        if (retried == null || (first instanceof TidemarkException known && known.retriable())) {
             close();
         } else {
             sender.abortTransaction();
