@@ -8,12 +8,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.DeadLetter;
 import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.Message;
+import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.OffsetReset;
+import io.tidemark.client.Topic;
+import io.tidemark.client.ValueCodec;
 import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.client.internal.support.TopicNames;
 import io.tidemark.log.TopicPartition;
@@ -131,6 +135,32 @@ class ListenerDelaysTest extends ListenerCase {
 
         listen(false, SHORT).consumer(config -> config.autoOffsetReset(policy)).start(this::note);
         awaitHandled("a1", "a2");
+    }
+
+    @Test
+    void shouldKeepTheResetPolicyOfOtherReadersOfARetryTopic() {
+        Topic<String> topic = Topic.of(RETRIES, ValueCodec.utf8());
+        TopicPartition partition = new TopicPartition(RETRIES, 0);
+        client.admin().createTopic(RETRIES, 1, 1);
+        producer.send(topic, "k", "old").join();
+        try (Consumer strict = client.consumer(ConsumerConfig.builder()
+                        .autoOffsetReset(OffsetReset.NONE)
+                        .build());
+                Consumer latest = client.consumer(ConsumerConfig.builder()
+                        .groupId("plain")
+                        .autoOffsetReset(OffsetReset.LATEST)
+                        .build())) {
+            strict.assign(List.of(partition));
+            strict.seek(partition, 99);
+            assertThrows(OffsetOutOfRangeException.class, () -> strict.poll(Duration.ofSeconds(30)));
+
+            latest.subscribe(List.of(RETRIES));
+            await("the assignment", () -> {
+                assertTrue(latest.poll(SHORT).isEmpty());
+                return !latest.assignment().isEmpty();
+            });
+            assertEquals(1, latest.position(partition));
+        }
     }
 
     @Test

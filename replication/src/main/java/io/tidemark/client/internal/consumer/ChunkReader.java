@@ -11,7 +11,6 @@ import io.tidemark.client.RecordView;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
-import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.RecordBatch;
@@ -22,6 +21,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,13 +36,21 @@ final class ChunkReader {
     private final Assignment assignment;
     private final PrefetchShare share;
     private final BatchDecoder.Slot decoders;
+    private final Predicate<String> isRetryTopic;
     /** Partitions whose failure has been reported, least recently reported first. */
     private final Set<AssignedPartition> failed = new LinkedHashSet<>();
 
     private int deliveredCount;
     private boolean handlerFailed;
 
-    ChunkReader(ConsumerConfig config, ClientAgent agent, ChunkQueue chunks, Assignment assignment, Fetcher fetcher) {
+    ChunkReader(
+            ConsumerConfig config,
+            ClientAgent agent,
+            ChunkQueue chunks,
+            Assignment assignment,
+            Fetcher fetcher,
+            Predicate<String> isRetryTopic) {
+        this.isRetryTopic = isRetryTopic;
         this.config = config;
         this.agent = agent;
         this.chunks = chunks;
@@ -107,7 +115,7 @@ final class ChunkReader {
     private boolean reset(AssignedPartition partition, TidemarkException failure) {
         // Whatever is left in a retry topic still waits for its group.
         final OffsetReset policy =
-                RetryTopics.matches(partition.topic()) ? OffsetReset.EARLIEST : config.autoOffsetReset();
+                isRetryTopic.test(partition.topic()) ? OffsetReset.EARLIEST : config.autoOffsetReset();
         final boolean resets = policy == OffsetReset.EARLIEST || policy == OffsetReset.LATEST;
         if (resets && failure instanceof OffsetOutOfRangeException) {
             partition.failure(failure);

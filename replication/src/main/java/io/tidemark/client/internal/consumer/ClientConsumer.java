@@ -85,12 +85,18 @@ final class ClientConsumer implements Consumer {
         this.isolationLevel = config.isolationLevel();
         this.fetcher = new Fetcher(config, context, chunks, prefetch);
         this.assignment = new Assignment(config, context.agent(), fetcher);
-        this.reader = new ChunkReader(config, context.agent(), chunks, assignment, fetcher);
         this.waits = new ConsumerWaits(context, chunks);
         this.barriers = new ReadBarriers(context);
         this.group = config.groupId() == null
                 ? null
                 : new ConsumerGroup(config, context, assignment, fetcher, chunks, commitMemory);
+        this.reader = new ChunkReader(
+                config,
+                context.agent(),
+                chunks,
+                assignment,
+                fetcher,
+                group == null ? topic -> false : group::isRetryTopic);
     }
 
     @Override

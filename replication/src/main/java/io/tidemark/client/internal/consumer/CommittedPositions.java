@@ -1,13 +1,11 @@
 package io.tidemark.client.internal.consumer;
 
 import io.tidemark.client.CommitFailedException;
-import io.tidemark.client.ConsumerRebalanceListener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.GroupRequests;
 import io.tidemark.client.internal.agent.Metadata;
 import io.tidemark.client.internal.support.Deadlines;
-import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
@@ -36,7 +34,6 @@ final class CommittedPositions {
     /** A reply is valid only for partitions that were assigned before the request: others may have committed since. */
     private final List<AssignedPartition> asked = new ArrayList<>();
 
-    private volatile RetryTopics.@Nullable Watcher watcher;
     private long nowNs;
     private long askAtNs;
 
@@ -46,11 +43,6 @@ final class CommittedPositions {
         this.fetcher = fetcher;
         this.metadata = context.metadata();
         this.askAtNs = context.clock().nanoTime();
-    }
-
-    /** Thread-safe. */
-    void onSubscribed(ConsumerRebalanceListener listener) {
-        watcher = listener instanceof RetryTopics.Watcher wanted ? wanted : null;
     }
 
     void tick(long now) {
@@ -83,13 +75,7 @@ final class CommittedPositions {
     }
 
     private void apply(GroupReply reply) {
-        final RetryTopics.Watcher told = watcher;
-        if (told != null) {
-            reply.offsets().stream()
-                    .map(GroupOffset::topic)
-                    .filter(RetryTopics::matches)
-                    .forEach(told::onRetryTopic);
-        }
+        starts.reportRetryOffsets(reply);
         final Map<TopicPartition, OffsetAndMetadata> offsets = GroupRequests.currentOffsets(reply, metadata.view());
         final Map<Key, Long> safeBelow = new HashMap<>();
         reply.offsets().forEach(at -> safeBelow.put(new Key(at.topicId(), at.partition()), at.safeBelow()));

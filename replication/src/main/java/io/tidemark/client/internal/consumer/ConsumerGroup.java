@@ -88,7 +88,11 @@ final class ConsumerGroup {
         mustJoin |= !names.equals(topics);
         topics = names;
         listener = newListener;
-        positions.onSubscribed(newListener);
+        starts.onSubscribed(newListener);
+    }
+
+    boolean isRetryTopic(String topic) {
+        return starts.isRetryTopic(topic);
     }
 
     void unsubscribe() {

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.consumer;
 
+import io.tidemark.client.ConsumerRebalanceListener;
 import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OffsetReset;
@@ -50,6 +51,7 @@ final class GroupStarts {
     /** The topics for which it is not known yet whether the group has read them before. */
     private final Set<String> unchecked = new HashSet<>();
 
+    private volatile RetryTopics.@Nullable Watcher watcher;
     private Membership member = Membership.NONE;
     private long markAtNs;
 
@@ -59,6 +61,24 @@ final class GroupStarts {
         this.requests = requests;
         this.policy = policy;
         this.isolationLevel = isolationLevel;
+    }
+
+    /** Thread-safe. */
+    void onSubscribed(ConsumerRebalanceListener listener) {
+        watcher = listener instanceof RetryTopics.Watcher wanted ? wanted : null;
+    }
+
+    /** Returns whether this is a listener's consumer, whose failed records wait in the topic. Thread-safe. */
+    boolean isRetryTopic(String topic) {
+        final RetryTopics.Watcher owner = watcher;
+        return owner != null && owner.retryTopic().equals(topic);
+    }
+
+    void reportRetryOffsets(GroupReply reply) {
+        final RetryTopics.Watcher owner = watcher;
+        if (owner != null && reply.offsets().stream().anyMatch(offset -> isRetryTopic(offset.topic()))) {
+            owner.onRetryOffsets();
+        }
     }
 
     /**
@@ -120,14 +140,14 @@ final class GroupStarts {
     boolean isNeeded(TopicPartition name) {
         final TopicDescription topic = context.metadata().view().topic(name.topic());
         // The offsets of a retry topic tell a later listener without delays that it must read it.
-        return (RetryTopics.matches(name.topic()) && !member.equals(Membership.NONE))
+        return (isRetryTopic(name.topic()) && !member.equals(Membership.NONE))
                 || (initial.containsKey(name.topic())
                         && (policy == OffsetReset.LATEST || topic == null || isNew(name, topic.topicId())));
     }
 
     private boolean isNew(TopicPartition name, UUID topicId) {
         final TopicDescription first = initial.getOrDefault(name.topic(), ALL_NEW);
-        return RetryTopics.matches(name.topic())
+        return isRetryTopic(name.topic())
                 || !first.topicId().equals(topicId)
                 || name.partition() >= first.partitions().size();
     }

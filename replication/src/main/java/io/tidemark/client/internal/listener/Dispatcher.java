@@ -90,8 +90,13 @@ final class Dispatcher implements RetryTopics.Watcher {
     }
 
     @Override
-    public void onRetryTopic(String name) {
-        retries.onSeen(name);
+    public String retryTopic() {
+        return retries.name();
+    }
+
+    @Override
+    public void onRetryOffsets() {
+        retries.onSeen();
     }
 
     /** Thread-safe. */

@@ -55,10 +55,8 @@ final class RetryTopic {
     }
 
     /** The group has offsets for this topic. */
-    void onSeen(String topic) {
-        if (topic.equals(name)) {
-            isWanted = true;
-        }
+    void onSeen() {
+        isWanted = true;
     }
 
     /** Starts the thread once it is needed. Returns whether the listener must read the topic. */

@@ -12,9 +12,13 @@ public final class RetryTopics {
 
     private static final int READABLE_LENGTH_MAX = 190;
 
-    /** A rebalance listener that also learns, on the client's thread, for which retry topics its group has offsets. */
+    /** The rebalance listener of a listener's own consumer. No other consumer treats a retry topic specially. */
     public interface Watcher extends ConsumerRebalanceListener {
-        void onRetryTopic(String name);
+        /** Returns the topic that is read from its beginning, whatever the reset policy is. */
+        String retryTopic();
+
+        /** The group has offsets for that topic. Called on the client's thread. */
+        void onRetryOffsets();
     }
 
     private RetryTopics() {}
