@@ -48,9 +48,7 @@ record Hikari(DataSource pool) {
         if (!(get(running, "getUnwrappedDataSource") instanceof DataSource driver)) {
             throw new SQLException("cannot read the settings of this HikariCP pool", "0A000");
         }
-        // Versions 7 and 6 have added these two.
-        Object provider = Objects.requireNonNullElse(get(pool, "getCredentialsProvider"), pool);
-        Object login = Objects.requireNonNullElse(get(provider, "getCredentials"), pool);
+        Object login = Objects.requireNonNullElse(credentials(), pool);
         Connection connection = get(login, "getUsername") instanceof String user
                 ? driver.getConnection(user, (String) get(login, "getPassword"))
                 : driver.getConnection();
@@ -60,15 +58,25 @@ record Hikari(DataSource pool) {
             if (get(pool, "getSchema") instanceof String schema) {
                 connection.setSchema(schema);
             }
-            if (get(pool, "getConnectionInitSql") instanceof String sql) {
-                statement.execute(sql);
-            }
+            // A full pooler in session mode accepts the login, and rejects or delays the first statement.
+            statement.execute(get(pool, "getConnectionInitSql") instanceof String sql ? sql : "SELECT 1");
             connection.setNetworkTimeout(Runnable::run, timeoutMs);
             return connection;
         } catch (SQLException | RuntimeException failed) {
             connection.close();
             throw failed;
         }
+    }
+
+    /** Returns null if the pool calls its own {@code getUsername} and {@code getPassword}, as before version 6. */
+    private @Nullable Object credentials() {
+        Object provider = get(pool, "getCredentialsProvider");
+        if (provider != null) {
+            return get(provider, "getCredentials");
+        }
+        return Boolean.getBoolean("com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride")
+                ? null
+                : get(pool, "getCredentials");
     }
 
     /** Calls a getter. Returns null if there is none. */

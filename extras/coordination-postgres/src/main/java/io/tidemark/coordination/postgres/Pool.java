@@ -1,5 +1,6 @@
 package io.tidemark.coordination.postgres;
 
+import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
@@ -7,6 +8,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
+import org.postgresql.PGConnection;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Connects through the application's data source: outside its pool if possible, and otherwise by borrowing. */
@@ -14,11 +16,8 @@ final class Pool implements Connector {
     private static final int CONNECTIONS = 2;
     private static final long LONG_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A rejected login, too many connections, or unreadable settings. The pool's open connections still work. */
-    private static final String NO_OWN_CONNECTION = "28...|08004|53300|0A000";
-
     /** A free place in the pool would not help. */
-    private static final String SERVER_DOWN = "08001|57P03";
+    private static final String SERVER_DOWN = "08001|57P0.";
 
     private final DataSource source;
     private final Optional<Hikari> hikari;
@@ -55,7 +54,7 @@ final class Pool implements Connector {
                 waitingSinceNs.remove(link);
                 return connection;
             } catch (SQLException failed) {
-                if (SqlErrors.state(failed).matches(SERVER_DOWN)) {
+                if (isServerDown(failed)) {
                     waitingSinceNs.remove(link);
                 }
                 throw failed;
@@ -68,7 +67,8 @@ final class Pool implements Connector {
             try {
                 return hikari.get().connect();
             } catch (SQLException failed) {
-                if (!mayBorrow || !SqlErrors.state(failed).matches(NO_OWN_CONNECTION)) {
+                // Each pooler has its own error for "full". The pool's open connections still work then.
+                if (!mayBorrow || (isServerDown(failed) && !isUnanswered(failed))) {
                     throw failed;
                 }
             }
@@ -77,7 +77,27 @@ final class Pool implements Connector {
         if (!(source instanceof PGSimpleDataSource)) {
             waitingSinceNs.putIfAbsent(link, LinkThread.nowNs());
         }
-        return source.getConnection();
+        Connection borrowed = source.getConnection();
+        try {
+            // A lazy proxy asks its pool only now.
+            borrowed.unwrap(PGConnection.class);
+            return borrowed;
+        } catch (SQLException | RuntimeException failed) {
+            borrowed.close();
+            throw failed;
+        }
+    }
+
+    /** A full pooler in session mode leaves the driver waiting within its login, whose timeout has no cause. */
+    private static boolean isUnanswered(SQLException failure) {
+        Throwable cause = failure.getCause();
+        return cause == null
+                ? SqlErrors.state(failure).equals("08001")
+                : cause instanceof SocketTimeoutException && "Read timed out".equals(cause.getMessage());
+    }
+
+    private static boolean isServerDown(SQLException failure) {
+        return SqlErrors.state(failure).matches(SERVER_DOWN);
     }
 
     @Override

@@ -6,9 +6,11 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.postgresql.ssl.DefaultJavaSSLFactory;
 
-/** Translates the parameters of a URI, which have libpq's names, to properties of the JDBC driver. */
+/** Translates the parameters of a URI, which have libpq's or the JDBC driver's names, to the driver's properties. */
 final class UriParameters {
     private static final Map<String, Property> PROPERTIES = Map.of(
+            "ssl", new Property("ssl", "true|false"),
+            "currentSchema", new Property("currentSchema", ".+"),
             "sslmode", new Property("sslmode", "disable|allow|prefer|require|verify-ca|verify-full"),
             "sslrootcert", new Property("sslrootcert", ".+"),
             "sslnegotiation", new Property("sslNegotiation", "postgres|direct"),
@@ -19,7 +21,9 @@ final class UriParameters {
 
     /** Hints for other clients, and what this one decides itself. None affects security or the place of the tables. */
     private static final Pattern IGNORED = Pattern.compile("connect_timeout|target_session_attrs|keepalives\\w*"
-            + "|client_encoding|pgbouncer|connection_limit|pool_timeout|supa|uselibpqcompat");
+            + "|client_encoding|pgbouncer|connection_limit|pool_timeout|supa|uselibpqcompat"
+            + "|(connect|login|socket)Timeout|targetServerType|loadBalanceHosts|hostRecheckSeconds|tcpKeepAlive"
+            + "|prepareThreshold|preparedStatementCache\\w+|reWriteBatchedInserts|stringtype|assumeMinServerVersion");
 
     private record Property(String name, String values) {}
 
@@ -28,20 +32,34 @@ final class UriParameters {
     static Map<String, String> toProperties(Map<String, String> parameters) {
         Map<String, String> properties = new HashMap<>();
         parameters.forEach((name, value) -> {
-            Property known = PROPERTIES.get(name);
-            if (known != null && value.matches(known.values())) {
-                properties.put(known.name(), value);
-            } else if (known != null) {
+            if (IGNORED.matcher(name).matches()) {
+                return;
+            }
+            Property known = find(name);
+            if (!value.matches(known.values())) {
                 throw PostgresAddress.invalid(name + " must be " + known.values());
-            } else if (name.equals("ssl") && value.equals("true")) {
-                properties.putIfAbsent("sslmode", "require");
-            } else if (!IGNORED.matcher(name).matches()) {
-                throw PostgresAddress.invalid("it has a parameter other than schema, user, password and "
-                        + new TreeSet<>(PROPERTIES.keySet()) + "; a client certificate belongs in the tls settings");
+            }
+            if (properties.put(known.name(), value) != null) {
+                throw PostgresAddress.invalid("it has two spellings of " + known.name());
             }
         });
+        // The property stays only if it has decided the mode.
+        if (!"true".equals(properties.get("ssl")) || properties.putIfAbsent("sslmode", "require") != null) {
+            properties.remove("ssl");
+        }
         chooseTrust(properties);
         return Map.copyOf(properties);
+    }
+
+    private static Property find(String name) {
+        return PROPERTIES.entrySet().stream()
+                .filter(known ->
+                        known.getKey().equals(name) || known.getValue().name().equals(name))
+                .map(Map.Entry::getValue)
+                .findAny()
+                .orElseThrow(() -> PostgresAddress.invalid("the parameter " + name
+                        + " is none of schema, user, password and " + new TreeSet<>(PROPERTIES.keySet())
+                        + "; a client certificate belongs in the tls settings"));
     }
 
     /** As in libpq, trusted certificates imply verification. The JDK's prove nothing without the host name. */

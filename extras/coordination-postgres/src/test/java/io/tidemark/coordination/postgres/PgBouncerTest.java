@@ -3,6 +3,7 @@ package io.tidemark.coordination.postgres;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.ContractCase;
 import io.tidemark.coordination.Coordination;
@@ -49,11 +50,44 @@ class PgBouncerTest extends ServiceSuite implements IdleContract {
 
     @Override
     protected CoordinationFixture openFixture() throws IOException {
+        return pooled("");
+    }
+
+    private static Pooled pooled(String settings) throws IOException {
         // Debian installs it outside the PATH of ordinary users.
         Path debian = Path.of("/usr/sbin/pgbouncer");
-        return new Pooled(OptionalProgram.require(
-                Files.exists(debian) ? debian.toString() : "pgbouncer",
-                "install it (Debian: apt-get install pgbouncer)"));
+        return new Pooled(
+                OptionalProgram.require(
+                        Files.exists(debian) ? debian.toString() : "pgbouncer",
+                        "install it (Debian: apt-get install pgbouncer)"),
+                settings);
+    }
+
+    @Test
+    void shouldBorrowIfThePoolerRejectsMoreClients() throws Exception {
+        assertBorrows("max_client_conn = 3");
+    }
+
+    @Test
+    @Tag("long")
+    void shouldBorrowIfThePoolerMakesMoreClientsWait() throws Exception {
+        assertBorrows("pool_mode = session\ndefault_pool_size = 3");
+    }
+
+    private static void assertBorrows(String settings) throws Exception {
+        try (Pooled pooler = pooled(settings);
+                HikariDataSource pool = new HikariDataSource();
+                Clients clients = new Clients()) {
+            pool.setJdbcUrl("jdbc:postgresql://127.0.0.1:" + pooler.port() + "/tidemark?user=tidemark&loginTimeout=5");
+            pool.setMaximumPoolSize(3);
+            for (Connection used : List.of(pool.getConnection(), pool.getConnection(), pool.getConnection())) {
+                used.createStatement().execute("SELECT 1");
+                used.close();
+            }
+            Coordination client = clients.add(PostgresCoordination.open(
+                    pool, pooler.cluster, Clients.patient().build()));
+            Clients.owning(client, "/a", Clients.TTL);
+        }
     }
 
     @Test
@@ -86,7 +120,7 @@ class PgBouncerTest extends ServiceSuite implements IdleContract {
         private final int port = FreePorts.next();
         private final ServiceProcess pooler;
 
-        Pooled(Path program) throws IOException {
+        Pooled(Path program, String settings) throws IOException {
             super(SERVERS, directory);
             Path file = Files.writeString(directory.resolve(cluster + ".ini"), """
                     [databases]
@@ -100,8 +134,12 @@ class PgBouncerTest extends ServiceSuite implements IdleContract {
                     default_pool_size = 2
                     server_login_retry = 0.2
                     %s
+                    %s
                     """.formatted(
-                    server.port(), port, System.getProperty("user.name").equals("root") ? "user = nobody" : ""));
+                            server.port(),
+                            port,
+                            settings,
+                            System.getProperty("user.name").equals("root") ? "user = nobody" : ""));
             pooler = new ServiceProcess(
                     List.of(program.toString(), file.toString()), directory.resolve(cluster + ".log"));
             pooler.start();

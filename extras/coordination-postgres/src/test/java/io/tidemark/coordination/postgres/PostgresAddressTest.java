@@ -46,6 +46,9 @@ class PostgresAddressTest {
             postgresql://app:s3cret/x@db/shop        | NAME:PORT
             postgresql://db/shop?password=s3cret     | the user must
             postgresql://db/shop?sslkey=s3cret       | tls settings
+            postgresql://db/shop?sslfactory=s3cret   | parameter sslfactory
+            postgresql://db/shop?ssl=s3cret          | ssl must be
+            postgresql://db/shop?gssencmode=require&gssEncMode=disable | two spellings
             postgresql://db/shop?sslmode=s3cret      | verify-full
             postgresql://db/shop?schema=             | no value
             postgresql://db/shop?user=a&user=s3cret  | once each
@@ -86,7 +89,10 @@ class PostgresAddressTest {
             sslmode=require&channel_binding=require   | {channelBinding=require, sslmode=require}
             options=endpoint%3Dep-1&connect_timeout=9 | {options=endpoint=ep-1}
             pgbouncer=true&supa=base-pooler.x         | {}
-            ssl=true&sslrootcert=/ca.pem              | {sslmode=verify-ca, sslrootcert=/ca.pem}
+            ssl=true&sslrootcert=/ca.pem              | {ssl=true, sslmode=verify-ca, sslrootcert=/ca.pem}
+            channelBinding=require&ApplicationName=a  | {ApplicationName=a, channelBinding=require}
+            targetServerType=primary&ssl=false        | {}
+            currentSchema=a,b&prepareThreshold=0      | {currentSchema=a,b}
             """)
     void shouldTranslateTheParametersOfProviders(String query, String expected) {
         assertEquals(

@@ -3,7 +3,11 @@ package io.tidemark.coordination.postgres;
 import static io.tidemark.coordination.ContractCase.committed;
 import static io.tidemark.coordination.postgres.Clients.assertSays;
 import static io.tidemark.coordination.postgres.Clients.creation;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Await;
@@ -28,6 +32,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,6 +40,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.slf4j.LoggerFactory;
 
 /** SCRAM logins over mutual TLS. No password may appear in a log or an error. */
 @Tag("slow")
@@ -158,6 +164,55 @@ class PostgresSecurityTest extends RejectionContract {
                 committed(client.commit(creation("/provided")));
             }
         }
+    }
+
+    @Test
+    void shouldAskASubclassForItsPasswordIfThePoolDoes() throws SQLException {
+        String flag = "com.zaxxer.hikari.legacy.supportUserPassDataSourceOverride";
+        try (HikariDataSource pool = new HikariDataSource() {
+                    @Override
+                    public String getPassword() {
+                        return PASSWORD;
+                    }
+                };
+                Clients clients = new Clients()) {
+            pool.setJdbcUrl("jdbc:postgresql://127.0.0.1:" + server.port() + "/tidemark");
+            pool.setUsername("tidemark");
+            pool.setMaximumPoolSize(1);
+            // HikariCP reads the flag once in a JVM, so the pool starts without it.
+            pool.setPassword(PASSWORD);
+            pool.getConnection().close();
+            pool.setPassword(WRONG);
+            System.setProperty(flag, "true");
+            Coordination client = clients.add(
+                    PostgresCoordination.open(pool, "c", Clients.patient().build()));
+            committed(client.commit(creation("/overridden")));
+        } finally {
+            System.clearProperty(flag);
+        }
+    }
+
+    @Test
+    void shouldWarnOnceIfSslTrueVerifiesLessThanTheDriver() {
+        String uri = "postgres://127.0.0.1:" + server.port() + "/tidemark?user=postgres&ssl=true";
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(PostgresCoordination.class);
+        logger.addAppender(log);
+        try (Clients clients = new Clients()) {
+            clients.open(uri + "&sslmode=require");
+            clients.open(uri + "&sslrootcert=system");
+            clients.open(uri, Clients.patient().tls(tls()));
+            Clients.owning(clients.open(uri + "&schema=unverified"), "/a", Clients.TTL);
+        } finally {
+            logger.detachAppender(log);
+        }
+        assertEquals(
+                1,
+                log.list.stream()
+                        .filter(line -> line.getMessage().contains("sslmode=verify-full"))
+                        .count());
     }
 
     @Test

@@ -58,6 +58,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
+import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
 /** How the back end shares a database: with other clusters, with the application, and with clients that stop. */
 @Tag("slow")
@@ -361,6 +362,31 @@ class PostgresTablesTest {
             Await.until(() -> "a full pool", () -> pool.getHikariPoolMXBean().getTotalConnections() == 3);
             owning(client, "/a", TTL);
         }
+    }
+
+    @Test
+    void shouldReportAWaitForThePoolBehindALazyProxy() throws SQLException {
+        try (HikariDataSource pool = configured(new CustomPool(), "tidemark", 2)) {
+            LazyConnectionDataSourceProxy lazy = new LazyConnectionDataSourceProxy(pool);
+            lazy.getConnection().close();
+            Connection first = pool.getConnection();
+            Connection second = pool.getConnection();
+            try (Coordination client =
+                    PostgresCoordination.open(lazy, "lazy", Clients.patient().build())) {
+                CompletionStage<TxnResult> commit = client.commit(creation("/a"));
+                Await.until(() -> "the report", ((PostgresCoordination) client)::waitsForPool);
+                first.close();
+                second.close();
+                committed(commit);
+            }
+        }
+    }
+
+    @Test
+    void shouldUseTheSchemaOfAJdbcUrl() {
+        server.sql("CREATE SCHEMA pasted AUTHORIZATION tidemark");
+        createKey(clients.open(server.uri("c") + "&currentSchema=Pasted&targetServerType=primary"), "/a", "");
+        assertEquals("3", server.sql("SELECT count(*) FROM pg_tables WHERE schemaname = 'pasted'"));
     }
 
     @Test
