@@ -14,6 +14,7 @@
   <description>Broker, client, listener and state machine beans for Spring Boot 3 and 4</description>
   <properties>
     <spring-boot3.version>3.5.16</spring-boot3.version>
+    <spring6.version>6.2.19</spring6.version>
     <spring-boot4.version>4.2.0</spring-boot4.version>
     <!-- Spring's classes carry annotations of libraries that are absent here. -->
     <javac.lint>-Xlint:all,-processing,-classfile</javac.lint>
@@ -28,6 +29,10 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-statemachine</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-jdbc</artifactId>
     </dependency>
     <dependency>
       <!-- Used only if the host has Micrometer. -->
@@ -112,6 +117,12 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-jdbc</artifactId>
+      <version>${spring6.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-test</artifactId>
       <version>${spring-boot3.version}</version>
@@ -147,6 +158,47 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <!-- A profile, so that examples/run does not download Hibernate. -->
+      <id>test-dependencies</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-coordination-postgres</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-coordination-postgres</artifactId>
+          <classifier>fixtures</classifier>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.zaxxer</groupId>
+          <artifactId>HikariCP</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework</groupId>
+          <artifactId>spring-orm</artifactId>
+          <version>${spring6.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.hibernate.orm</groupId>
+          <artifactId>hibernate-core</artifactId>
+          <version>6.6.53.Final</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
   <build>
     <plugins>
       <plugin>

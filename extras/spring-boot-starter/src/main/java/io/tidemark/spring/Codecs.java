@@ -2,12 +2,16 @@ package io.tidemark.spring;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.statemachine.StateMachine;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
@@ -16,15 +20,45 @@ import org.springframework.util.ClassUtils;
 
 /** Finds the codecs of state machines and topics: a bean of the application, or else JSON from its Jackson. */
 final class Codecs {
+    /** Bounds the cache of an application that sends to ever new topics. */
+    static final int TOPICS_MAX = 10_000;
+
     private final BeanFactory beans;
     private final @Nullable ClassLoader loader;
 
     /** A type argument that a type gives to one of its generic supertypes. */
     private record Argument(Type owner, Class<?> generic, int index) {}
 
+    private final Map<String, Optional<ValueCodec<?>>> topicCodecs = new ConcurrentHashMap<>();
+    private final Map<Class<?>, ValueCodec<?>> classCodecs = new ConcurrentHashMap<>();
+
     Codecs(BeanFactory beans, @Nullable ClassLoader loader) {
         this.beans = beans;
         this.loader = loader;
+    }
+
+    /** Returns the record for a value, with the codec of its topic or else of its class. Thread-safe. */
+    @SuppressWarnings("unchecked") // A codec of another type fails to encode the value.
+    ProducerRecord encode(String topic, @Nullable String key, @Nullable Object value) {
+        Optional<ValueCodec<?>> ofTopic = topicCodecs.get(topic);
+        if (ofTopic == null) {
+            ofTopic = Optional.ofNullable(ofTopic(topic));
+            if (topicCodecs.size() < TOPICS_MAX) {
+                topicCodecs.put(topic, ofTopic);
+            }
+        }
+        ValueCodec<?> codec = ofTopic.orElseGet(() -> ofClass(value == null ? byte[].class : value.getClass()));
+        return Topic.of(topic, (ValueCodec<Object>) codec).record(key, value);
+    }
+
+    /** Finding a codec can create beans, so it does not run under the map's lock. */
+    private ValueCodec<?> ofClass(Class<?> type) {
+        ValueCodec<?> codec = classCodecs.get(type);
+        if (codec == null) {
+            codec = ofValues(ResolvableType.forClass(type));
+            classCodecs.put(type, codec);
+        }
+        return codec;
     }
 
     /** Returns the codec for a type parameter of {@link StateMachine}. */

@@ -2,12 +2,14 @@ package io.tidemark.spring;
 
 import io.tidemark.broker.Broker;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.util.ClassUtils;
 
 /** Decides which beans the properties ask for. Spring shows the messages when a bean is missing. */
 final class Conditions {
@@ -58,6 +60,21 @@ final class Conditions {
         @Override
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
             return outcome(properties(context).asksForMachine(), "a state machine needs tidemark.machine-name");
+        }
+    }
+
+    /** Matches if the properties name an outbox. Reports a missing library before Spring inspects the bean's class. */
+    static final class OutboxConfigured extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            boolean isWanted = properties(context).asksForOutbox();
+            Stream<String> needed = Stream.of(
+                    ApplicationDatabase.SPRING_JDBC, "org.springframework.transaction.TransactionExecutionListener");
+            if (isWanted && !needed.allMatch(name -> ClassUtils.isPresent(name, context.getClassLoader()))) {
+                throw new InvalidPropertiesException(
+                        "tidemark.outbox.name needs Spring Boot 3.2 or newer, with its starter for JDBC or JPA");
+            }
+            return outcome(isWanted, "an outbox needs tidemark.outbox.name");
         }
     }
 

@@ -14,14 +14,16 @@ final class Delivery implements AutoCloseable {
     private static final ThreadLocal<Delivery> CURRENT = new ThreadLocal<>();
 
     private final Message<?> message;
+    private final boolean hasInbox;
     private final ArrayDeque<CompletableFuture<?>> sends = new ArrayDeque<>(0);
 
-    private Delivery(Message<?> message) {
+    private Delivery(Message<?> message, boolean hasInbox) {
         this.message = message;
+        this.hasInbox = hasInbox;
     }
 
-    static Delivery begin(Message<?> message) {
-        Delivery delivery = new Delivery(message);
+    static Delivery begin(Message<?> message, boolean hasInbox) {
+        Delivery delivery = new Delivery(message, hasInbox);
         CURRENT.set(delivery);
         return delivery;
     }
@@ -29,6 +31,10 @@ final class Delivery implements AutoCloseable {
     /** Sends a record, as a part of this thread's delivery if it has one. */
     static CompletableFuture<RecordPosition> send(ProducerRecord record, Supplier<Producer> producer) {
         Delivery current = CURRENT.get();
+        if (current != null && current.hasInbox) {
+            throw new IllegalStateException("TidemarkTemplate does not join the transaction of a method with"
+                    + " inbox = true: topic=" + record.topic() + "; send through TidemarkOutbox");
+        }
         if (current != null && current.message.isTransactional()) {
             current.message.send(record);
             return CompletableFuture.completedFuture(new RecordPosition(record.topic(), -1, RecordPosition.NO_OFFSET));

@@ -7,6 +7,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.ListenerStatus;
 import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.jdbc.OutboxStatus;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.statemachine.MachineStatus;
 import io.tidemark.statemachine.Replicated;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * The health of the broker or, without one, of the client's cluster, and of the state machines and listeners.
+ * The health of the broker or, without one, of the client's cluster, and of the state machines, listeners and outbox.
  * Uses no class of Actuator. Thread-safe.
  */
 final class HealthCheck {
@@ -45,16 +46,41 @@ final class HealthCheck {
     }
 
     static Supplier<Result> of(
-            ObjectProvider<Broker> brokers, ObjectProvider<Client> clients, ObjectProvider<Replicated<?, ?>> machines) {
+            ObjectProvider<Broker> brokers,
+            ObjectProvider<Client> clients,
+            ObjectProvider<Replicated<?, ?>> machines,
+            ObjectProvider<TidemarkOutbox> outboxes) {
         Supplier<Result> base = of(brokers, clients);
         return () -> withListeners(
                 withMachines(
-                        base.get(), machines.stream().map(Replicated::status).toList()),
+                        withOutbox(base.get(), outboxes.getIfUnique()),
+                        machines.stream().map(Replicated::status).toList()),
                 clients.stream().flatMap(client -> client.listeners().stream()).toList());
     }
 
     private static String worse(String first, String second) {
         return WORST_FIRST.indexOf(second) < WORST_FIRST.indexOf(first) ? second : first;
+    }
+
+    private static Result withOutbox(Result base, @Nullable TidemarkOutbox outbox) {
+        if (outbox == null) {
+            return base;
+        }
+        OutboxStatus status = outbox.status();
+        List<String> problems = Stream.concat(status.held().stream(), Stream.ofNullable(status.error()))
+                .map(Object::toString)
+                .toList();
+        Map<String, Object> details = new LinkedHashMap<>(base.details());
+        details.put(
+                "outbox",
+                Map.of(
+                        "relay",
+                        status.isRelay(),
+                        "oldestAgeMs",
+                        status.oldestAge().toMillis(),
+                        "problems",
+                        problems));
+        return new Result(worse(base.status(), problems.isEmpty() ? "UP" : "OUT_OF_SERVICE"), details);
     }
 
     private static Result withListeners(Result base, List<ListenerStatus> listeners) {

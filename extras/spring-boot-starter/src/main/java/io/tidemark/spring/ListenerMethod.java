@@ -49,6 +49,7 @@ final class ListenerMethod {
     private final boolean takesMessage;
     private final ResolvableType valueType;
     private final String group;
+    private final ListenerInbox.@Nullable Transactions inbox;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     /** Empty if the method takes one record. */
@@ -84,6 +85,18 @@ final class ListenerMethod {
         this.takesMessage = parameter.resolve() == Message.class;
         this.valueType = takesMessage ? parameter.getGeneric(0) : parameter;
         this.group = text(annotation.group());
+        this.inbox = annotation.inbox() ? openInbox() : null;
+    }
+
+    private ListenerInbox.Transactions openInbox() {
+        if (annotation.transactional() || declared.getReturnType() != void.class) {
+            throw new IllegalArgumentException("with inbox = true, it must return void, and not set transactional");
+        }
+        ListenerInbox shared = beans.getBeanProvider(ListenerInbox.class).getIfAvailable();
+        if (shared == null) {
+            throw new IllegalArgumentException("inbox = true needs Spring Boot's starter for JDBC or JPA");
+        }
+        return shared.of(declared, AopUtils.getTargetClass(bean));
     }
 
     /** The listener would commit the offset of a method that only starts its work. */
@@ -151,6 +164,9 @@ final class ListenerMethod {
         Stream.of(annotation.finalErrors())
                 .filter(type -> temporary.stream().anyMatch(wider -> wider.isAssignableFrom(type)))
                 .forEach(builder::finalError);
+        if (inbox != null) {
+            builder.temporaryIf(ListenerInbox::isOutage);
+        }
         ifSet(annotation.deadLetters(), builder::deadLetters);
         ifSet(annotation.executor(), value -> builder.executor(beans.getBean(value, Executor.class)));
         ifSet(annotation.stopTimeout(), value -> builder.stopTimeout(DurationStyle.detectAndParse(value)));
@@ -192,7 +208,13 @@ final class ListenerMethod {
         // Only a message shows that a bean with defaults has made the listener transactional.
         warnOfOtherThreads(messages.get(0).isTransactional());
         Observation observation = traces.ofHandler(group, messages.get(0).record());
-        observation.observeChecked((Observation.CheckedRunnable<Exception>) () -> invoke(messages, observation));
+        observation.observeChecked((Observation.CheckedRunnable<Exception>) () -> {
+            if (inbox == null) {
+                invoke(messages, observation);
+            } else {
+                inbox.handle(messages, added -> invoke(added, observation));
+            }
+        });
     }
 
     private @Nullable Object argument(Message<Object> message, Observation observation) {
@@ -209,7 +231,7 @@ final class ListenerMethod {
     private void invoke(List<Message<Object>> messages, Observation observation) throws Exception {
         List<@Nullable Object> arguments = new ArrayList<>(messages.size());
         messages.forEach(message -> arguments.add(argument(message, observation)));
-        try (Delivery delivery = Delivery.begin(messages.get(0))) {
+        try (Delivery delivery = Delivery.begin(messages.get(0), inbox != null)) {
             Object result = method.invoke(bean, batch.isPresent() ? arguments : arguments.get(0));
             if (result instanceof Future<?> future) {
                 future.get();

@@ -30,7 +30,9 @@ final class PropertyNames {
     record ConfigKey(Target target, String name) {
         /** Returns the name in Spring's style. With dashes, no key is the parent of another in YAML. */
         String property() {
-            return (target == Target.CLIENT ? "tidemark.client." : "tidemark.") + name.replace('.', '-');
+            boolean isGrouped = name.startsWith("outbox.") || name.startsWith("inbox.");
+            return (target == Target.CLIENT ? "tidemark.client." : "tidemark.")
+                    + (isGrouped ? name : name.replace('.', '-'));
         }
 
         boolean isSecurity() {
@@ -76,8 +78,15 @@ final class PropertyNames {
     // Key tidemark.machine-strict-results (Spring Boot): True makes the state machine's host unhealthy if its results
     // differ from those of other hosts. Default: false.
     static final ConfigKey MACHINE_STRICT_RESULTS = new ConfigKey(Target.STARTER, "machine.strict.results");
+    // Key tidemark.outbox.name (Spring Boot): Creates the `TidemarkOutbox` bean. All instances of a service use the
+    // same name. Default: None.
+    static final ConfigKey OUTBOX_NAME = new ConfigKey(Target.STARTER, "outbox.name");
+    // Key tidemark.inbox.retention (Spring Boot): How long a listener with an inbox remembers a record, with the unit
+    // `s`, `m`, `h` or `d`. Default: `14d`.
+    static final ConfigKey INBOX_RETENTION = new ConfigKey(Target.STARTER, "inbox.retention");
     // Key tidemark.client.bootstrap-servers (Spring Boot): Broker addresses, or a coordination URI. The start fails if
-    // no broker replies, unless the embedded broker is `FENCED`. Default: The embedded broker.
+    // no broker replies, unless the embedded broker is `FENCED`, or there are addresses and an outbox.
+    // Default: The embedded broker.
     static final ConfigKey BOOTSTRAP_SERVERS = new ConfigKey(Target.CLIENT, "bootstrap.servers");
 
     // Key management.health.tidemark.enabled (Spring Boot): False removes the health indicator, and makes
@@ -94,7 +103,7 @@ final class PropertyNames {
 
     private static final Map<String, ConfigKey> KEYS = Stream.of(
                     Stream.of(ENABLED, BROKER_ENABLED, TEMPORARY_ERRORS, MACHINE_NAME, MACHINE_STRICT_RESULTS),
-                    Stream.of(BOOTSTRAP_SERVERS),
+                    Stream.of(OUTBOX_NAME, INBOX_RETENTION, BOOTSTRAP_SERVERS),
                     BrokerConfig.keys().stream().map(name -> new ConfigKey(Target.BROKER, name)),
                     ClientConfig.keys().stream().map(name -> new ConfigKey(Target.CLIENT, name)))
             .flatMap(Function.identity())

@@ -1,5 +1,7 @@
 package io.tidemark.spring;
 
+import io.micrometer.core.instrument.TimeGauge;
+import io.micrometer.core.instrument.binder.MeterBinder;
 import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
 import io.tidemark.micrometer.TidemarkMetrics;
@@ -8,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -81,8 +84,9 @@ public final class TidemarkActuatorAutoConfiguration {
         org.springframework.boot.actuate.health.HealthIndicator tidemarkHealthIndicator(
                 ObjectProvider<Broker> brokers,
                 ObjectProvider<Client> clients,
-                ObjectProvider<Replicated<?, ?>> machines) {
-            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients, machines);
+                ObjectProvider<Replicated<?, ?>> machines,
+                ObjectProvider<TidemarkOutbox> outboxes) {
+            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients, machines, outboxes);
             return () -> {
                 HealthCheck.Result result = check.get();
                 return org.springframework.boot.actuate.health.Health.status(result.status())
@@ -103,8 +107,9 @@ public final class TidemarkActuatorAutoConfiguration {
         HealthIndicator tidemarkHealthIndicator(
                 ObjectProvider<Broker> brokers,
                 ObjectProvider<Client> clients,
-                ObjectProvider<Replicated<?, ?>> machines) {
-            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients, machines);
+                ObjectProvider<Replicated<?, ?>> machines,
+                ObjectProvider<TidemarkOutbox> outboxes) {
+            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients, machines, outboxes);
             return () -> {
                 HealthCheck.Result result = check.get();
                 return Health.status(result.status())
@@ -131,6 +136,17 @@ public final class TidemarkActuatorAutoConfiguration {
         @ConditionalOnMissingBean(name = "tidemarkClientMetrics")
         TidemarkMetrics tidemarkClientMetrics(Client client) {
             return TidemarkMetrics.of(client, "default");
+        }
+
+        /** Finds the outbox late, because its data source may need the registry. */
+        @Bean(BeanNames.PREFIX + "tidemarkOutboxMetrics")
+        @Conditional(Conditions.OutboxConfigured.class)
+        MeterBinder tidemarkOutboxMetrics(ObjectProvider<TidemarkOutbox> outbox, TidemarkProperties properties) {
+            Supplier<Number> ageMs =
+                    () -> outbox.getObject().status().oldestAge().toMillis();
+            return TimeGauge.builder("tidemark.outbox.oldest.age", ageMs, TimeUnit.MILLISECONDS)
+                    .description("The age of the oldest row that waits in the outbox")
+                    .tag("outbox", properties.outboxName())::register;
         }
 
         /** Leaves out a second host of one name, because the meters of both would have the same tags. */

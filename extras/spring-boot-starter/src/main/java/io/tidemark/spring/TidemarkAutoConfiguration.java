@@ -3,6 +3,7 @@ package io.tidemark.spring;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.ThreadingMode;
+import io.tidemark.client.BrokersUnreachableException;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.internal.TidemarkClient;
@@ -166,7 +167,7 @@ public final class TidemarkAutoConfiguration {
         if (target != null) {
             logging.ifUnique(system -> ZooKeeperLogging.applyDefaults(system, target));
             if (broker == null || broker.state().isRunning()) {
-                return Client.connect(target, config);
+                return connect(target, config, properties.asksForOutbox());
             }
             // During a repair of the metadata, no broker is registered or replies.
             String brokerList = target.equals(broker.coordination()) ? broker.address() : target;
@@ -177,6 +178,20 @@ public final class TidemarkAutoConfiguration {
                     "the client needs tidemark.client.bootstrap-servers, or exactly one broker in this application");
         }
         return broker.client(config);
+    }
+
+    /** An outbox needs no broker. The first attempt still reports mistakes, such as a rejected login. */
+    private static Client connect(String target, ClientConfig config, boolean hasOutbox) {
+        try {
+            return Client.connect(target, config);
+        } catch (BrokersUnreachableException down) {
+            if (!hasOutbox) {
+                throw down;
+            }
+            Client client = TidemarkClient.connect(target, config, /* awaitsBroker= */ false);
+            LOG.warn("the outbox keeps its rows until a broker replies: {}", down.getMessage());
+            return client;
+        }
     }
 
     @Bean

@@ -47,6 +47,13 @@ public @interface TidemarkListener {
     /** Whether the offset and what the method sends through {@link TidemarkTemplate} form a transaction. */
     boolean transactional() default false;
 
+    /**
+     * Whether the method's writes to PostgreSQL take effect once for each record. It then runs in a database
+     * transaction, which any exception rolls back, and is not called for a record that its group has applied. It must
+     * return void, and send only through {@link TidemarkOutbox}.
+     */
+    boolean inbox() default false;
+
     /** The name of the {@link java.util.concurrent.Executor} bean that runs the method. */
     String executor() default "";
 

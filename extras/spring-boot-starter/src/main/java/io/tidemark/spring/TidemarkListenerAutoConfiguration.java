@@ -7,8 +7,10 @@ import java.util.function.Consumer;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
@@ -16,11 +18,13 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.util.function.SingletonSupplier;
 
-/** Runs the {@link TidemarkListener} methods, creates the topics of beans, and provides a {@link TidemarkTemplate}. */
+/** Runs the {@link TidemarkListener} methods, creates the topics of beans, and provides the beans that send. */
 @AutoConfiguration(after = TidemarkAutoConfiguration.class)
 @Conditional(Conditions.Enabled.class)
 @Import(BeanNames.class)
 public final class TidemarkListenerAutoConfiguration {
+    private static final String OUTBOX = BeanNames.PREFIX + "tidemarkOutbox";
+
     TidemarkListenerAutoConfiguration() {}
 
     @Bean(BeanNames.PREFIX + "tidemarkTraces")
@@ -30,7 +34,7 @@ public final class TidemarkListenerAutoConfiguration {
 
     @Bean(BeanNames.PREFIX + "tidemarkTopics")
     TopicBeans tidemarkTopics(ConfigurableListableBeanFactory beans) {
-        return new TopicBeans(beans);
+        return new TopicBeans(beans, beans.containsBean(OUTBOX));
     }
 
     @Bean(BeanNames.PREFIX + "tidemarkTemplate")
@@ -40,6 +44,28 @@ public final class TidemarkListenerAutoConfiguration {
     TidemarkTemplate tidemarkTemplate(
             Client client, ConfigurableListableBeanFactory beans, TopicBeans topics, Traces traces) {
         return new TidemarkTemplate(client, new Codecs(beans, beans.getBeanClassLoader()), topics, traces);
+    }
+
+    /** Not lazy, because the rows of an earlier run may wait. */
+    @Bean(OUTBOX)
+    @Lazy(false)
+    @DependsOnDatabaseInitialization
+    @Conditional(Conditions.OutboxConfigured.class)
+    TidemarkOutbox tidemarkOutbox(
+            TidemarkProperties properties, Client client, ConfigurableListableBeanFactory beans, Traces traces) {
+        return new TidemarkOutbox(properties.outboxName(), client, beans, traces);
+    }
+
+    @Bean(BeanNames.PREFIX + "tidemarkInbox")
+    @Lazy
+    @DependsOnDatabaseInitialization
+    @ConditionalOnClass(name = {ApplicationDatabase.SPRING_JDBC, "io.tidemark.jdbc.Inbox"})
+    ListenerInbox tidemarkInbox(
+            ObjectProvider<TidemarkProperties> properties,
+            ConfigurableEnvironment environment,
+            ConfigurableListableBeanFactory beans) {
+        TidemarkProperties settings = properties.getIfUnique(() -> new TidemarkProperties(environment));
+        return new ListenerInbox(beans, settings.inboxRetention());
     }
 
     @Bean(BeanNames.PREFIX + "tidemarkListeners")

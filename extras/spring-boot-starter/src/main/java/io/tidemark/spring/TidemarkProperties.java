@@ -5,14 +5,17 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.spring.PropertyNames.ConfigKey;
 import io.tidemark.spring.PropertyNames.Target;
 import io.tidemark.text.LogText;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.PropertySources;
@@ -87,6 +90,25 @@ final class TidemarkProperties {
 
     String machineName() {
         return value(PropertyNames.MACHINE_NAME).orElse("").strip();
+    }
+
+    boolean asksForOutbox() {
+        return values.containsKey(PropertyNames.OUTBOX_NAME);
+    }
+
+    String outboxName() {
+        return value(PropertyNames.OUTBOX_NAME).orElse("").strip();
+    }
+
+    /** A bare number would mean milliseconds, and so silently end the protection. */
+    @Nullable
+    Duration inboxRetention() {
+        String text = value(PropertyNames.INBOX_RETENTION).map(String::strip).orElse(null);
+        if (text != null && !text.matches("[1-9][0-9]{0,8}[smhd]")) {
+            throw new InvalidPropertiesException("must be a number with s, m, h or d, such as 14d: "
+                    + PropertyNames.INBOX_RETENTION.property() + "=" + LogText.escape(text));
+        }
+        return text == null ? null : DurationStyle.SIMPLE.parse(text);
     }
 
     boolean hasStrictResults() {

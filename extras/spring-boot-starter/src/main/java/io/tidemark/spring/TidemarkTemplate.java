@@ -12,9 +12,8 @@ import io.tidemark.text.LogText;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -22,11 +21,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.ResolvableType;
 
 /**
  * Encodes and sends values, with the current trace in their headers. A record that already has a
  * {@code traceparent} keeps it. Thread-safe.
+ *
+ * <p>A send does not join a database transaction. For that, use {@link TidemarkOutbox}.
  *
  * <p>If a {@link TidemarkListener} method sends on its own thread, its offset is committed only after these records are
  * stored. In a transactional listener, they are stored with the offset after the method has returned. Their futures
@@ -37,15 +37,11 @@ public final class TidemarkTemplate implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TidemarkTemplate.class);
     private static final long WARN_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Bounds the cache of an application that sends to ever new topics. */
-    private static final int TOPICS_MAX = 10_000;
-
     private final Client client;
     private final Codecs codecs;
     private final TopicBeans topicBeans;
     private final Traces traces;
-    private final Map<String, Optional<ValueCodec<?>>> topicCodecs = new ConcurrentHashMap<>();
-    private final Map<Class<?>, ValueCodec<?>> classCodecs = new ConcurrentHashMap<>();
+    private final Set<String> prepared = ConcurrentHashMap.newKeySet();
     private final AtomicLong warnAtNs = new AtomicLong(System.nanoTime());
     private volatile @Nullable Producer producer;
 
@@ -63,10 +59,8 @@ public final class TidemarkTemplate implements AutoCloseable {
      * @param value null sends a tombstone
      * @return as {@link Producer#send(Topic, String, Object)}
      */
-    @SuppressWarnings("unchecked") // A codec of another type fails to encode the value.
     public CompletableFuture<RecordPosition> send(String topic, @Nullable String key, @Nullable Object value) {
-        ValueCodec<?> codec = prepare(topic).orElseGet(() -> ofClass(value == null ? byte[].class : value.getClass()));
-        return send(Topic.of(topic, (ValueCodec<Object>) codec), key, value);
+        return send(codecs.encode(topic, key, value));
     }
 
     /** Like {@link Producer#send(Topic, String, Object)}. */
@@ -76,7 +70,7 @@ public final class TidemarkTemplate implements AutoCloseable {
 
     /** Like {@link Producer#send(ProducerRecord)}. */
     public CompletableFuture<RecordPosition> send(ProducerRecord record) {
-        var unusedCodec = prepare(record.topic());
+        prepare(record.topic());
         List<RecordHeader> headers = new ArrayList<>();
         Observation observation = traces.ofSend(record.topic(), headers).start();
         CompletableFuture<RecordPosition> result;
@@ -96,27 +90,14 @@ public final class TidemarkTemplate implements AutoCloseable {
         return result;
     }
 
-    /** Creates the topic of a bean for a send during the application's start. Returns the codec of its Topic bean. */
-    private Optional<ValueCodec<?>> prepare(String topic) {
-        Optional<ValueCodec<?>> codec = topicCodecs.get(topic);
-        if (codec == null) {
+    /** Creates the topic of a bean for a send during the application's start. */
+    private void prepare(String topic) {
+        if (!prepared.contains(topic)) {
             topicBeans.create(client, topic::equals);
-            codec = Optional.ofNullable(codecs.ofTopic(topic));
-            if (topicCodecs.size() < TOPICS_MAX) {
-                topicCodecs.put(topic, codec);
+            if (prepared.size() < Codecs.TOPICS_MAX) {
+                prepared.add(topic);
             }
         }
-        return codec;
-    }
-
-    /** Finding a codec can create beans, so it does not run under the map's lock. */
-    private ValueCodec<?> ofClass(Class<?> type) {
-        ValueCodec<?> codec = classCodecs.get(type);
-        if (codec == null) {
-            codec = codecs.ofValues(ResolvableType.forClass(type));
-            classCodecs.put(type, codec);
-        }
-        return codec;
     }
 
     private Producer producer() {

@@ -34,11 +34,13 @@ final class TopicBeans implements AutoCloseable {
     private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final ListableBeanFactory beans;
+    private final boolean hasOutbox;
     private final Set<String> attempted = ConcurrentHashMap.newKeySet();
     private final List<Thread> retries = new CopyOnWriteArrayList<>();
 
-    TopicBeans(ListableBeanFactory beans) {
+    TopicBeans(ListableBeanFactory beans, boolean hasOutbox) {
         this.beans = beans;
+        this.hasOutbox = hasOutbox;
     }
 
     /** Creates the missing topics whose names are wanted, and goes on in the background with those that fail. */
@@ -46,7 +48,10 @@ final class TopicBeans implements AutoCloseable {
         for (NewTopic topic : beans.getBeansOfType(NewTopic.class).values()) {
             if (isWanted.test(topic.name())) {
                 Broker broker = beans.getBeanProvider(Broker.class).getIfUnique();
-                create(client, topic, broker == null || broker.state().isRunning());
+                create(
+                        client,
+                        topic,
+                        !hasOutbox && (broker == null || broker.state().isRunning()));
             }
         }
     }
@@ -61,8 +66,15 @@ final class TopicBeans implements AutoCloseable {
                     dueNs = System.nanoTime() + RETRY_NS;
                 } while (!Thread.currentThread().isInterrupted() && !attempt(client, topic));
             });
+            // An application with an outbox must start while the cluster is down, so it waits in vain at most once.
+            boolean waitsBriefly = hasOutbox && retries.stream().noneMatch(Thread::isAlive);
             retries.add(thread);
             thread.start();
+            try {
+                TimeUnit.NANOSECONDS.timedJoin(thread, waitsBriefly ? RETRY_NS : 0);
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
         }
     }
 

@@ -32,6 +32,11 @@ record TracedMessage<T>(Message<T> message, Traces traces, Observation parent) i
     }
 
     @Override
+    public String group() {
+        return message.group();
+    }
+
+    @Override
     public String toString() {
         return message.toString();
     }
