@@ -55,6 +55,21 @@
       <version>3.53.4.0</version>
       <scope>runtime</scope>
     </dependency>
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-jdbc</artifactId>
+      <version>7.1.0</version>
+    </dependency>
+    <!-- The driver, and a temporary PostgreSQL server. -->
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-coordination-postgres</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-coordination-postgres</artifactId>
+      <classifier>fixtures</classifier>
+    </dependency>
     <!-- log-storage logs through System.Logger. -->
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -80,17 +95,6 @@
         <dependency>
           <groupId>io.tidemark</groupId>
           <artifactId>tidemark-sim</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-coordination-postgres</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-coordination-postgres</artifactId>
-          <classifier>fixtures</classifier>
           <scope>test</scope>
         </dependency>
         <dependency>
