@@ -30,6 +30,7 @@
         <include>examples/README.md</include>
         <include>examples/src/main/**</include>
         <include>extras/coordination-postgres/src/main/resources/**/schema.sql</include>
+        <include>extras/jdbc/src/main/resources/io/tidemark/jdbc/postgresql.sql</include>
         <include>jmh/*.md</include>
         <include>replication/src/main/resources/tidemark-wire.xml</include>
       </includes>
