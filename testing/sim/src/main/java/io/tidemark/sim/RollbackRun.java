@@ -198,6 +198,9 @@ final class RollbackRun {
         if (doubtful >= state.minIsr() || !isKnown || canSplit(state) || changed.contains(topic)) {
             return;
         }
+        // A broker that has returned during the repair may be late for it.
+        cluster.await(
+                10 * SECOND_NS, () -> running().stream().allMatch(each -> absent.contains(each) || isRegistered(each)));
         if (hasSecondHistory && doubtful > 0 && topic.stateText().contains("that may be committed")) {
             // Only the absent replica knows which of two conflicting tails it has helped to commit.
             return;
