@@ -16,7 +16,7 @@ record Term(Key key, long number, @Nullable Version version) {
         } catch (NumberFormatException malformed) {
             throw new IllegalStateException(
                     "the term key does not hold a number: key=" + key + ", value=" + text
-                            + "; set it to a decimal number",
+                            + "; unless the store is fenced, set it to a decimal number",
                     malformed);
         }
     }

@@ -325,7 +325,8 @@ final class ElectionFaultTest {
             IllegalStateException noNumber =
                     Await.failure(IllegalStateException.class, bench.campaign(client, openSession(client)));
             assertEquals(
-                    "the term key does not hold a number: key=/election_epoch, value=x; set it to a decimal number",
+                    "the term key does not hold a number: key=/election_epoch, value=x; unless the store is fenced,"
+                            + " set it to a decimal number",
                     noNumber.getMessage());
         }
         try (ElectionBench bench = new ElectionBench(mode)) {
