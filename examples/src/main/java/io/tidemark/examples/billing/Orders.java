@@ -11,6 +11,7 @@ import org.springframework.transaction.annotation.Transactional;
 /** Stores orders, and bills each one exactly once. */
 @Service
 class Orders {
+    /** The event, which is sent as JSON. */
     record Order(String id, int cents) {}
 
     private final JdbcTemplate jdbc;
