@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.postgresql.PGConnection;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -15,6 +16,12 @@ import org.postgresql.ds.PGSimpleDataSource;
 final class Pool implements Connector {
     private static final int CONNECTIONS = 2;
     private static final long LONG_WAIT_NS = TimeUnit.SECONDS.toNanos(5);
+
+    /** A rejected login, too many connections, or unreadable settings. */
+    private static final String NO_OWN_CONNECTION = "28...|08004|53300|0A000";
+
+    /** PgBouncer and Supavisor use one state for being full and for having no server, so only the text differs. */
+    private static final Pattern POOLER_IS_FULL = Pattern.compile("(?i)max.{0,6}client|no more connections");
 
     /** A free place in the pool would not help. */
     private static final String SERVER_DOWN = "08001|57P0.";
@@ -54,7 +61,7 @@ final class Pool implements Connector {
                 waitingSinceNs.remove(link);
                 return connection;
             } catch (SQLException failed) {
-                if (isServerDown(failed)) {
+                if (SqlErrors.state(failed).matches(SERVER_DOWN)) {
                     waitingSinceNs.remove(link);
                 }
                 throw failed;
@@ -67,8 +74,11 @@ final class Pool implements Connector {
             try {
                 return hikari.get().connect();
             } catch (SQLException failed) {
-                // Each pooler has its own error for "full". The pool's open connections still work then.
-                if (!mayBorrow || (isServerDown(failed) && !isUnanswered(failed))) {
+                if (mayBorrow && isUnanswered(failed)) {
+                    // This may be an outage too, so it does not count as a wait for the pool.
+                    return borrow();
+                }
+                if (!mayBorrow || !sparesOpenConnections(failed)) {
                     throw failed;
                 }
             }
@@ -77,6 +87,15 @@ final class Pool implements Connector {
         if (!(source instanceof PGSimpleDataSource)) {
             waitingSinceNs.putIfAbsent(link, LinkThread.nowNs());
         }
+        return borrow();
+    }
+
+    static boolean sparesOpenConnections(SQLException failure) {
+        return SqlErrors.state(failure).matches(NO_OWN_CONNECTION)
+                || POOLER_IS_FULL.matcher(String.valueOf(failure.getMessage())).find();
+    }
+
+    private Connection borrow() throws SQLException {
         Connection borrowed = source.getConnection();
         try {
             // A lazy proxy asks its pool only now.
@@ -94,10 +113,6 @@ final class Pool implements Connector {
         return cause == null
                 ? SqlErrors.state(failure).equals("08001")
                 : cause instanceof SocketTimeoutException && "Read timed out".equals(cause.getMessage());
-    }
-
-    private static boolean isServerDown(SQLException failure) {
-        return SqlErrors.state(failure).matches(SERVER_DOWN);
     }
 
     @Override
