@@ -26,13 +26,13 @@ final class OutboxTable {
     /** Steps through the index from topic to topic, so its cost does not depend on the backlog. */
     private static final String HEADS = """
             WITH RECURSIVE head AS (
-                SELECT name, suffix, '' COLLATE "C" AS topic, 0::bigint AS id, clock_timestamp() AS created_at
+                SELECT name, cluster_id, suffix, '' COLLATE "C" AS topic, 0::bigint AS id, now() AS created_at
                 FROM tidemark_outbox_group WHERE name = ?
                 UNION ALL
-                SELECT head.name, head.suffix, later.* FROM head, LATERAL (
+                SELECT head.name, head.cluster_id, head.suffix, later.* FROM head, LATERAL (
                     SELECT topic, id, created_at FROM tidemark_outbox
                     WHERE name = head.name AND topic > head.topic ORDER BY topic, id LIMIT 1) later)
-            SELECT suffix, topic, id, (extract(epoch FROM clock_timestamp() - created_at) * 1000)::bigint
+            SELECT cluster_id, suffix, topic, id, (extract(epoch FROM clock_timestamp() - created_at) * 1000)::bigint
             FROM head LIMIT ?""";
 
     /**
@@ -60,11 +60,18 @@ final class OutboxTable {
             DELETE FROM tidemark_outbox
             WHERE id = ANY (?) AND (SELECT sum(nonce) FROM tidemark_outbox WHERE id = ANY (?)) = ?""";
 
+    private static final String CLAIM = """
+            DELETE FROM tidemark_outbox_group WHERE name = ? AND cluster_id <> ?;
+            INSERT INTO tidemark_outbox_group (name, cluster_id) VALUES (?, ?) ON CONFLICT DO NOTHING""";
+
+    /** The consumer group that relays the outbox. Its cluster's id is empty until an instance has connected. */
+    record Owner(String clusterId, String groupSuffix) {}
+
     /** The first row of a topic. */
-    record Head(String groupSuffix, String topic, long id, long ageMs) {}
+    record Head(Owner owner, String topic, long id, long ageMs) {}
 
     /** What waited in the table at a time. */
-    record Survey(String groupSuffix, List<Head> heads, long atNs) {}
+    record Survey(Owner owner, List<Head> heads, long atNs) {}
 
     private final Database database;
     private final String name;
@@ -94,15 +101,19 @@ final class OutboxTable {
     }
 
     Survey survey() throws SQLException {
-        Database.RowReader<Head> reader =
-                row -> new Head(row.getString(1), row.getString(2), row.getLong(3), row.getLong(4));
+        Database.RowReader<Head> reader = row -> new Head(
+                new Owner(row.getString(1), row.getString(2)), row.getString(3), row.getLong(4), row.getLong(5));
         List<Head> heads = database.query(database.qualify(HEADS), reader, name, TOPICS_MAX);
         if (heads.isEmpty()) {
             String register = "INSERT INTO tidemark_outbox_group (name) VALUES (?) ON CONFLICT DO NOTHING;";
             heads = database.query(database.qualify(register + HEADS), reader, name, name, TOPICS_MAX);
         }
         // The first result only starts the recursion.
-        return new Survey(heads.get(0).groupSuffix(), heads.subList(1, heads.size()), System.nanoTime());
+        return new Survey(heads.get(0).owner(), heads.subList(1, heads.size()), System.nanoTime());
+    }
+
+    void claim(String clusterId) throws SQLException {
+        database.execute(database.qualify(CLAIM), name, clusterId, name, clusterId);
     }
 
     /** Returns the first rows of each topic, by ascending id, without the held rows and later ones of their keys. */

@@ -41,6 +41,7 @@ final class Relay implements ConsumerRebalanceListener {
 
     private final Setup setup;
     private final Waker waker;
+    private final Claim claim;
     private final Supplier<Client> connector;
     private volatile Survey survey;
     private volatile @Nullable Client client;
@@ -53,6 +54,7 @@ final class Relay implements ConsumerRebalanceListener {
     Relay(Setup setup, Waker waker, Supplier<Client> connector) throws SQLException {
         this.setup = setup;
         this.waker = waker;
+        claim = new Claim(setup);
         this.connector = connector;
         survey = setup.table.survey();
     }
@@ -84,13 +86,16 @@ final class Relay implements ConsumerRebalanceListener {
         }
     }
 
-    private void serve() throws SQLException {
+    private void serve() throws SQLException, InterruptedException {
         survey = setup.table.survey();
-        String suffix = survey.groupSuffix();
+        OutboxTable.Owner owner = survey.owner();
         Client known = client;
         Client connected = known == null || known.isFailed() ? connector.get() : known;
         client = connected;
-        Consumer member = join(connected, suffix);
+        if (!claim.require(survey, connected.admin().describeCluster().clusterId())) {
+            return;
+        }
+        Consumer member = join(connected, owner.groupSuffix());
         boolean isBusy = false;
         boolean isLast = false;
         while (!isLast) {
@@ -101,7 +106,7 @@ final class Relay implements ConsumerRebalanceListener {
                 term = new Term(setup, connected, member);
             }
             survey = setup.table.survey();
-            if (!survey.groupSuffix().equals(suffix)) {
+            if (!survey.owner().equals(owner)) {
                 return;
             }
             Term own = term;

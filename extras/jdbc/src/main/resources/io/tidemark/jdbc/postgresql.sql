@@ -17,9 +17,10 @@ CREATE TABLE IF NOT EXISTS tidemark_outbox (
 -- The condition keeps the planner from scanning this whole index for an id, while it takes the table for empty.
 CREATE INDEX IF NOT EXISTS tidemark_outbox_topic ON tidemark_outbox (name, topic, id) WHERE name IS NOT NULL;
 
--- Gives each outbox of this database a consumer group of its own.
+-- Gives each outbox of this database one cluster, and a consumer group of its own there.
 CREATE TABLE IF NOT EXISTS tidemark_outbox_group (
     name text COLLATE "C" PRIMARY KEY,
+    cluster_id text NOT NULL DEFAULT '',
     suffix text NOT NULL DEFAULT to_hex((random() * 1e15)::bigint)
 );
 

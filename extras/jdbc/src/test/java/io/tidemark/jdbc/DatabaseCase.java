@@ -49,12 +49,12 @@ abstract class DatabaseCase {
     static void startServers(@TempDir Path directory) {
         postgres = Sql.startServer(directory);
         brokers = new LocalBrokers(directory);
-        client = Client.connect(startBroker(1).address());
+        client = Client.connect(startBroker(brokers, 1).address());
     }
 
-    static Broker startBroker(int id) {
-        return brokers.start(
-                brokers.config(id)
+    static Broker startBroker(LocalBrokers cluster, int id) {
+        return cluster.start(
+                cluster.config(id)
                         .lanes(1)
                         .defaultReplicationFactor(1)
                         .minIsr(1)

@@ -12,12 +12,15 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
+import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.jdbc.OutboxStatus.HeldRow;
 import io.tidemark.watchdog.Sampled;
 import java.lang.reflect.Proxy;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +35,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -79,6 +83,25 @@ class OutboxTest extends DatabaseCase {
         }
         outbox.close();
         assertEquals(List.of("early", "late"), values(name));
+    }
+
+    @Test
+    void shouldPublishOnlyInTheLatestClusterUntilThatOneStops(@TempDir Path directory) throws SQLException {
+        Outbox first = closing(
+                Outbox.builder(pool, name).takeover(Duration.ofSeconds(2)).start(client));
+        await(true, () -> first.status().isRelay());
+        try (LocalBrokers others = new LocalBrokers(directory);
+                Client other = Client.connect(startBroker(others, 1).address());
+                Outbox second = Outbox.builder(pool, name).start(other)) {
+            other.admin().createTopic(name, 1, 1);
+            await(true, () -> second.status().isRelay());
+            await(true, () -> String.valueOf(first.status().error()).contains("its own outbox name"));
+            send(first, pool, topic.record("k", "there"));
+            awaitRows();
+        }
+        send(first, pool, topic.record("k", "here"));
+        awaitRows();
+        assertEquals(List.of("here"), values(name));
     }
 
     @Test
@@ -184,7 +207,7 @@ class OutboxTest extends DatabaseCase {
 
     @Test
     void shouldHoldAnOfflineTopicWithoutSendingToIt() throws SQLException {
-        startBroker(2);
+        startBroker(brokers, 2);
         String offline = name + "-offline";
         client.admin()
                 .createTopic(NewTopic.builder(offline)
