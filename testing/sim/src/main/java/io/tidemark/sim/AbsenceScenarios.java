@@ -118,6 +118,33 @@ final class AbsenceScenarios {
         }
     }
 
+    /** Only broker 3 has seen the result of the first repair, so the second one repeats its epochs. */
+    void shouldKeepAllRecordsIfARepairIsRolledBackAndItsOnlyWitnessIsAbsent() {
+        for (boolean keepsRunning : List.of(true, false)) {
+            try (Absence run = new Absence()) {
+                RollbackTopic shared = run.create("shared", 2, 3, 1, 2);
+                RollbackTopic alone = run.create("alone", 1, 3, 1);
+                run.backUp();
+                RestoreScenarios.restoreRunningCluster(run.scenario, run.backup);
+                run.scenario.await("the repair", () -> run.rules.repairs() == 1);
+                run.leaveThirdAlone();
+                alone.commit(run.client);
+                int epoch = shared.state().leaderEpoch();
+                if (keepsRunning) {
+                    run.scenario.cutFromCoordination(run.third);
+                } else {
+                    run.third.kill();
+                }
+                run.repair();
+                shared.commit(run.client);
+                demand("C-10", shared.state().leaderEpoch() == epoch, "the same epoch: " + shared);
+                run.startThird();
+                expectWhole(shared);
+                expectWhole(alone);
+            }
+        }
+    }
+
     void shouldKeepTheTopicsAndPartitionsThatOnlyTheAbsentBrokerKnows() {
         try (Absence run = new Absence()) {
             RollbackTopic grown = run.create("grown", 1, 3);
@@ -284,6 +311,11 @@ final class AbsenceScenarios {
 
         void bringBack() {
             int repairs = rules.repairs();
+            startThird();
+            demand("L-20", rules.repairs() == repairs, "a return needs no fence");
+        }
+
+        void startThird() {
             scenario.heal(third);
             if (third.isRunning()) {
                 scenario.healCoordination(third);
@@ -292,7 +324,6 @@ final class AbsenceScenarios {
             }
             scenario.await("the comparison", () -> !rules.isAbsent(third));
             scenario.runFor(8 * SECOND_NS);
-            demand("L-20", rules.repairs() == repairs, "a return needs no fence");
         }
 
         @Override

@@ -25,6 +25,9 @@ final class RepairRules {
     /** The brokers whose last registration a restore has removed from the store's counter. */
     private final Set<Integer> uncounted = new HashSet<>();
 
+    /** The brokers that have reported to the last repair, and have not registered since. */
+    private final Set<Integer> unaware = new HashSet<>();
+
     /** The losses that only an absent broker can reveal. */
     private final List<HiddenLoss> hiddenLosses = new ArrayList<>();
 
@@ -57,6 +60,11 @@ final class RepairRules {
     /** Returns whether the broker has missed the last repair, and has not returned. */
     boolean isAbsent(SimBroker broker) {
         return cluster.store().text("/brokers/checkpoints/" + broker.id).equals("0");
+    }
+
+    /** Returns whether two brokers could repair the store without knowing the epochs of the last repair (R41). */
+    boolean mayRepeatEpochs() {
+        return unaware.size() > 1;
     }
 
     /** Ends the sessions of all brokers, as a long outage does. */
@@ -100,6 +108,7 @@ final class RepairRules {
 
     void onRegistered(int broker) {
         uncounted.remove(broker);
+        unaware.remove(broker);
         if (isRolledBack()) {
             throw new SimViolation("C-09", "a broker registered with a restored store: broker=" + broker);
         }
@@ -126,6 +135,8 @@ final class RepairRules {
             return;
         }
         isRolledBack = false;
+        unaware.clear();
+        cluster.brokers().stream().filter(broker -> !isAbsent(broker)).forEach(broker -> unaware.add(broker.id));
         cluster.world().trace().line("the store is repaired");
         oracle.sometimes().reached(REPAIRED);
         if (cluster.brokers().stream().anyMatch(this::isAbsent)) {

@@ -40,7 +40,8 @@ final class RestoreFaults implements FaultFamily {
     /** Waits until the backup lacks a change. The store then returns at another moment for each broker, and for
      * one of them often only after the repair. */
     private void restore(StoreBackup backup, Fault fault, SimBroker absent) {
-        if (cluster.brokers().stream().noneMatch(backup::isOlderThan)) {
+        if (cluster.brokers().stream().noneMatch(backup::isOlderThan)
+                || cluster.oracle().repairs().mayRepeatEpochs()) {
             nemesis.later(fault.number() * SECOND_NS / 1000 + 1_000_000, () -> restore(backup, fault, absent));
             return;
         }
