@@ -203,6 +203,47 @@ class BackupFaultsTest {
         }
     }
 
+    // The log rolls between the backup's two listings, and compacts the newest listed segment before it is opened.
+    @Test
+    void shouldNotEndWithASegmentThatWasCompactedAfterTheListing() throws IOException {
+        final Path backup = root.resolve("backup");
+        try (Log log = open(Change.COMPACTION)) {
+            for (int round = 0; round < 40; round++) {
+                final FileSystem disk = new ForwardingFileSystem(new SystemFileSystem()) {
+                    private String newest;
+
+                    @Override
+                    public List<Path> list(Path directory) throws IOException {
+                        if (!"".equals(newest)) {
+                            return super.list(directory);
+                        }
+                        final List<Path> files = super.list(directory);
+                        files.stream()
+                                .map(file -> file.getFileName().toString())
+                                .filter(name -> name.endsWith(".log"))
+                                .forEach(name -> newest = name);
+                        return files;
+                    }
+
+                    @Override
+                    protected Path translate(Path path) {
+                        if (newest == null && path.endsWith("leader-epoch-checkpoint")) {
+                            write(log, 10 + random.nextInt(10));
+                            newest = "";
+                        } else if (newest != null && path.endsWith(newest)) {
+                            write(log, 8);
+                            log.compact();
+                            newest = "done";
+                        }
+                        return path;
+                    }
+                };
+                Backups.of(disk, root.resolve("source"), backup);
+                check(backup, Change.COMPACTION);
+            }
+        }
+    }
+
     // There are more segments than a backup holds open, and the writer changes them once the copying has begun.
     @ParameterizedTest
     @EnumSource

@@ -88,7 +88,7 @@ final class SegmentCopier {
             if (batch.isLost()) {
                 target.lost(batch.baseOffset(), scanner.nextOffset());
             } else if (batch.recordCount() < scanner.nextOffset() - offset) {
-                if (!segment.isChecked() && nextBase != NO_NEXT) {
+                if (!segment.isChecked()) {
                     throw new ChangedException(segment.path());
                 }
                 hasCopiedCompacted = true;

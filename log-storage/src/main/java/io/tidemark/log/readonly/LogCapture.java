@@ -144,12 +144,15 @@ public final class LogCapture implements Closeable {
 
     private void addNewerSegments() throws IOException {
         final SegmentFile last = segments.isEmpty() ? null : segments.get(segments.size() - 1);
+        if (last != null) {
+            last.file();
+        }
         for (final long base : files.list().bases().tailSet(last == null ? -1 : last.baseOffset, false)) {
             segments.add(new SegmentFile(base));
         }
         if (last != null && last == segments.get(segments.size() - 1)) {
             // It was the active segment when it was opened.
-            last.isChecked = last.handle != null;
+            last.isChecked = true;
         }
     }
 
