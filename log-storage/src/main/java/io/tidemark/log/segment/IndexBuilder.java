@@ -34,7 +34,7 @@ public final class IndexBuilder {
         final long relative = lastOffset - baseOffset;
         times.add(maxTimestamp, relative);
         // A segment of an older build may hold offsets too far from its base (ST-02): those are found by scanning.
-        if (isEntryDue() && relative <= Integer.MAX_VALUE && !index.isFull()) {
+        if (isEntryDue() && relative <= Integer.MAX_VALUE && !index.isFull() && tryMakeRoom()) {
             index.append((int) relative, position);
             times.addEntry();
             bytesSinceEntry = 0;
@@ -43,6 +43,17 @@ public final class IndexBuilder {
             }
         }
         bytesSinceEntry += sizeInBytes;
+    }
+
+    /** The batch is stored already, so a full heap must cost only its entries. */
+    private boolean tryMakeRoom() {
+        try {
+            index.entries().add(index.entryCount(), 0);
+            times.makeRoom();
+            return true;
+        } catch (final OutOfMemoryError e) {
+            return false;
+        }
     }
 
     /** Adds a batch that gets no entry, because readers would take the entry as proof of its offset. */

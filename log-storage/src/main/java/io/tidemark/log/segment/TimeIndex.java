@@ -55,6 +55,11 @@ public final class TimeIndex {
         }
     }
 
+    /** Allocates what the next entry needs. */
+    void makeRoom() {
+        entries.add(count * SLOTS, 0);
+    }
+
     /** Adds the last entry, for which there always is room, if the largest timestamp has none. */
     public void finish() {
         final int at = count;
