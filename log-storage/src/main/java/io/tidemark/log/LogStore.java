@@ -12,6 +12,7 @@ import io.tidemark.log.io.internal.DirectoryOwnership;
 import io.tidemark.log.io.internal.Disks;
 import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.recovery.RecoveredLog;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.runtime.JdkCaches;
 import io.tidemark.log.segment.DeferredFileCleanup;
@@ -406,6 +407,16 @@ public final class LogStore implements AutoCloseable {
         Objects.requireNonNull(tp, "tp");
         Objects.requireNonNull(config, "config");
         Objects.requireNonNull(retentionLimit, "retentionLimit");
+        return withClosedLog(tp, () -> {
+            final UUID id = use.isStandalone()
+                    ? topicIdOf(tp).orElseGet(() -> assignTopicId(tp, use))
+                    : Objects.requireNonNull(topicId, "topicId");
+            return register(loader.open(tp, id, config, use, retentionLimit), id, use);
+        });
+    }
+
+    /** Runs a step while nothing else can open or remove the log, or close the store. */
+    private <T> T withClosedLog(TopicPartition tp, LogDirectories.Step<T> step) {
         requireOpen();
         Headroom.requireStack();
         if (!busy.add(tp)) {
@@ -418,15 +429,7 @@ public final class LogStore implements AutoCloseable {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
             synchronized (directories.monitorOf(tp)) {
-                final UUID id = use.isStandalone()
-                        ? topicIdOf(tp).orElseGet(() -> assignTopicId(tp, use))
-                        : Objects.requireNonNull(topicId, "topicId");
-                final OpenLog log = loader.open(tp, id, config, use, retentionLimit);
-                finishOpening(log, id, use);
-                logs.add(log);
-                storeMetadata.logOpened(log);
-                listeners.sizeLimit().invalidate();
-                return log;
+                return step.run();
             }
         } catch (final IOException e) {
             throw failed("log cannot be opened: log=" + tp, e);
@@ -440,7 +443,7 @@ public final class LogStore implements AutoCloseable {
         return directories.call("topic id cannot be written: log=" + tp, () -> loader.assignTopicId(tp, use));
     }
 
-    private void finishOpening(OpenLog log, UUID topicId, LogUse use) throws IOException {
+    private OpenLog register(OpenLog log, UUID topicId, LogUse use) throws IOException {
         try {
             log.active().fileCheck().begin();
             ArchiveOpening.open(log, topicId, use, runtime.archiveThreads());
@@ -449,6 +452,10 @@ public final class LogStore implements AutoCloseable {
             closeAfter(e, log);
             throw e;
         }
+        logs.add(log);
+        storeMetadata.logOpened(log);
+        listeners.sizeLimit().invalidate();
+        return log;
     }
 
     private static void closeAfter(Throwable failure, OpenLog log) {
@@ -463,6 +470,8 @@ public final class LogStore implements AutoCloseable {
      * Recovers, in parallel, all unopened logs that were not closed cleanly or have lost files since, so that they open
      * quickly later. Blocks until all are done.
      *
+     * <p>In the directory of a broker that was killed, a log is fsynced only by its next flush or by {@link #close()}.
+     *
      * @param config settings of the logs; their stored settings do not change, and retention deletes nothing
      * @param executor runs a task for each log; as many logs are recovered at once as it has threads
      * @param listener is notified of each log
@@ -475,10 +484,24 @@ public final class LogStore implements AutoCloseable {
         Objects.requireNonNull(listener, "listener");
         requireOpen();
         final List<TopicPartition> unclean = new ArrayList<>(existing());
-        unclean.removeIf(partition -> logs.get(partition) != null || !storeMetadata.needsRecovery(partition));
-        final BiFunction<TopicPartition, UUID, OpenLog> opener =
-                (tp, id) -> load(tp, id, config, LogUse.RECOVERY, () -> Log.NO_OFFSET);
-        return new StoreRecovery(this::topicIdOf, opener, listener, unclean.size()).run(unclean, executor);
+        unclean.removeIf(partition ->
+                isOpen(partition) || loader.isRecovered(partition) || !storeMetadata.needsRecovery(partition));
+        final BiFunction<TopicPartition, UUID, StoreRecovery.Outcome> recovery =
+                (tp, id) -> withClosedLog(tp, () -> recover(tp, id, config));
+        return new StoreRecovery(this::topicIdOf, recovery, listener, unclean.size()).run(unclean, executor);
+    }
+
+    private StoreRecovery.Outcome recover(TopicPartition tp, UUID topicId, LogConfig config) throws IOException {
+        final RecoveredLog kept = loader.recoverAndKeep(tp, topicId, config);
+        return kept == null
+                ? openAndClose(tp, topicId, config)
+                : new StoreRecovery.Outcome(kept.report(), kept.view().endOffset());
+    }
+
+    private StoreRecovery.Outcome openAndClose(TopicPartition tp, UUID topicId, LogConfig config) throws IOException {
+        final OpenLog log = loader.open(tp, topicId, config, LogUse.RECOVERY, () -> Log.NO_OFFSET);
+        register(log, topicId, LogUse.RECOVERY).close();
+        return new StoreRecovery.Outcome(log.recoveryReport(), log.view().endOffset());
     }
 
     /**
@@ -500,6 +523,16 @@ public final class LogStore implements AutoCloseable {
      */
     public void flushOn(Executor executor) {
         maintenance.flushOn(Objects.requireNonNull(executor, "executor"));
+    }
+
+    /**
+     * Starts the background flushes that {@link #maintain()} is late for, as while it deletes a large file. The thread
+     * behind {@link #flushOn} may call this whenever it is idle. Does not wait for maintenance.
+     *
+     * @return the number of logs whose flush has started
+     */
+    public int startLateFlushes() {
+        return maintenance.startLateFlushes(logs);
     }
 
     /**
@@ -704,6 +737,7 @@ public final class LogStore implements AutoCloseable {
             synchronized (cycles) {
                 requireOpen();
                 synchronized (directories.monitorOf(tp)) {
+                    loader.discard(tp, topicId);
                     return removal.remove(tp, topicId, logs.get(tp), suffix);
                 }
             }
@@ -859,6 +893,17 @@ public final class LogStore implements AutoCloseable {
             ParallelTasks.run(logs.all().stream().filter(log -> !log.isShared()).toList(), executor, close);
         }
         logs.all().forEach(close);
+        ParallelTasks.run(loader.kept(), executor == null ? Runnable::run : executor, kept -> {
+            try {
+                directories.call(
+                        "log cannot be closed: log=" + kept.partition(),
+                        () -> openAndClose(kept.partition(), kept.topicId(), kept.config()));
+            } catch (final StorageException e) {
+                // Its records are not known to be on the disk.
+                storeMetadata.markUnclean();
+                logProblem.set(e);
+            }
+        });
         StorageException problem = logProblem.get();
         try {
             // The logs have reported a lost data directory, and nothing may be written to it.
@@ -899,6 +944,7 @@ public final class LogStore implements AutoCloseable {
                 problem = e;
             }
         }
+        loader.kept().forEach(kept -> loader.discard(kept.partition(), kept.topicId()));
         cleaner.stop(false);
         if (problem != null) {
             throw failed("data directory cannot be abandoned", problem);

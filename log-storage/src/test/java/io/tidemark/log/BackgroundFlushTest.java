@@ -12,8 +12,10 @@ import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -90,6 +92,10 @@ class BackgroundFlushTest {
     private List<String> afterPowerFailure(LogConfig config) throws IOException {
         final String name = "image-" + disk.calls();
         disk.writeDurableImage(root.resolve("data"), root.resolve(name));
+        return afterReboot(name, config);
+    }
+
+    private List<String> afterReboot(String name, LogConfig config) {
         final FaultyFileSystem rebooted = new FaultyFileSystem();
         rebooted.reboot("after");
         try (LogStore store = open(name, rebooted, FLUSH_BYTES)) {
@@ -125,6 +131,59 @@ class BackgroundFlushTest {
                     disk.list(root.resolve("data/orders-0")).stream()
                             .filter(BackgroundFlushTest::isSegment)
                             .count());
+        }
+    }
+
+    @Test
+    void shouldRollWithoutMaintenanceOrFsyncsAndKeepAPrefixInAPowerFailure() throws IOException {
+        try (LogStore store = open("data", disk, FLUSH_BYTES)) {
+            final Log log = store.openLog(ORDERS, TOPIC, SMALL);
+            append(log, 4);
+            log.flush();
+            final long fsyncs = disk.calls(Call.SYNC_DIRECTORY) + disk.calls(Call.FORCE);
+            append(log, 16);
+            assertEquals(fsyncs, disk.calls(Call.SYNC_DIRECTORY) + disk.calls(Call.FORCE));
+
+            final List<String> all = TestBatches.records(log, 0);
+            for (int seed = 0; seed < 40; seed++) {
+                disk.writePowerFailureImage(root.resolve("data"), root.resolve("image-" + seed), seed);
+                final List<String> kept = afterReboot("image-" + seed, SMALL);
+                assertEquals(all.subList(0, Math.max(4, kept.size())), kept, "seed=" + seed);
+            }
+        }
+    }
+
+    @Test
+    void shouldMakeItsSuccessorDurableBeforeASegmentIsDeleted() throws IOException {
+        final LogStore store = open("data", disk, FLUSH_BYTES);
+        store.flushOn(never -> {});
+        final Log log = store.openLog(
+                ORDERS, TOPIC, SMALL.toBuilder().retentionBytes(8_000).build());
+        append(log, 13);
+        disk.failNth(
+                Call.RENAME,
+                path -> path.getParent().endsWith("orders-0") && path.toString().contains(".log"),
+                1,
+                new IOException("injected"));
+        store.maintain();
+        store.abandon();
+
+        assertEquals(1, disk.failures());
+        disk.writeDurableImage(root.resolve("data"), root.resolve("image"));
+        assertTrue(Files.exists(root.resolve("image/orders-0").resolve(LogFile.SEGMENT.nameAt(4))));
+    }
+
+    @Test
+    void shouldStartFlushesWhileMaintenanceIsLate() {
+        try (LogStore store = open("data", disk, FLUSH_BYTES)) {
+            final Log log = store.openLog(ORDERS, TOPIC, SMALL);
+            store.maintain();
+            append(log, 5);
+            assertEquals(0, store.startLateFlushes());
+
+            time.pass(Duration.ofMillis(100));
+            assertEquals(1, store.startLateFlushes());
+            assertEquals(4, log.flushedOffset());
         }
     }
 

@@ -466,7 +466,7 @@ final class BrokerLifecycle {
     /** Without this thread, the maintenance thread runs the background fsyncs. */
     private void startFlushes(BrokerAgents created) {
         ThreadParker parker = new ThreadParker();
-        FlushAgent agent = new FlushAgent(threadName("flush"));
+        FlushAgent agent = new FlushAgent(threadName("flush"), created.store()::startLateFlushes);
         agent.wakeUp(parker::wakeUp);
         flushThread = startThread(
                 agent.roleName(), agent, new ParkIdle(parker::idle), heap::hasRoom, errorsOf("the flush thread"));

@@ -34,14 +34,17 @@ public final class ClosedSegments {
 
     private volatile @Nullable Runnable report;
 
-    public ClosedSegments(LogOwners owners, Predicate<CorruptLogException> mustFail) {
+    /** {@code scannedBytes} tells how much of the log its recovery has read. */
+    public ClosedSegments(LogOwners owners, long scannedBytes, Predicate<CorruptLogException> mustFail) {
         context = owners.context();
         status = owners.status();
         segments = owners.segments();
         settings = owners.settings();
         this.mustFail = mustFail;
         final LogView view = segments.view();
-        unreadOffset = view.segment(view.firstUnsealed()).baseOffset();
+        unreadOffset = scannedBytes >= view.sizeBytes()
+                ? view.endOffset()
+                : view.segment(view.firstUnsealed()).baseOffset();
     }
 
     /** Returns the bytes to scrub, or 0 if the log is closed or has failed. */

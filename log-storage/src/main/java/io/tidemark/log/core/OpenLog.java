@@ -130,7 +130,8 @@ public final class OpenLog implements SizeLimit.Counted {
         snapshots = new SnapshotFiles(owners, reader);
         truncation = new LogTruncation(owners, active, removal, snapshots);
         retention = new LogRetention(owners, active, flusher, removal, snapshots);
-        closedSegments = new ClosedSegments(owners, corruption -> listener.mustFail(this, corruption));
+        closedSegments = new ClosedSegments(
+                owners, recoveryReport.scannedBytes(), corruption -> listener.mustFail(this, corruption));
         cleaner = new LogCleaner(
                 owners, reader, writes, retention, closedSegments, new SegmentSwap(owners, removal, snapshots));
         storedSettings = new StoredSettings(owners, reader);

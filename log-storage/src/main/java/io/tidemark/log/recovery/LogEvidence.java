@@ -51,7 +51,7 @@ public record LogEvidence(
     }
 
     /** Whether the files have all that the log wrote to them, with or without an fsync. */
-    boolean wasOnlyKilled() {
+    public boolean wasOnlyKilled() {
         return lastStop == LastStop.PROCESS_ENDED && !hasFailed && !isImported && !mayBeReplaced && !isLiveCopy();
     }
 

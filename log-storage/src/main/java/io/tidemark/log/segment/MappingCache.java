@@ -3,7 +3,9 @@ package io.tidemark.log.segment;
 import io.tidemark.log.io.SystemFileSystem;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -24,7 +26,8 @@ public final class MappingCache {
     private final int mappingsMax;
     private final long indexBytesMax;
     private final IndexMemory memory;
-    private final List<Segment> mapped = new ArrayList<>();
+    /** Each with the size of its indexes when it was last added. {@link IndexMemory} limits those that still grow. */
+    private final Map<Segment, Long> mapped = new LinkedHashMap<>();
     /** As many as were ever in use at once. Guarded by itself. */
     private final ArrayDeque<ChannelWriter> channelWriters = new ArrayDeque<>();
 
@@ -33,6 +36,7 @@ public final class MappingCache {
     private final AtomicLong copiedBytes = new AtomicLong();
     private volatile boolean isEnlarging;
     private int ticks;
+    private long countedBytes;
 
     /** Unless {@code canMap}, the limit applies to files open for readers, and is at most an eighth of all. */
     public MappingCache(int mappingsMax, long indexBytesMax, boolean canMap) {
@@ -107,8 +111,8 @@ public final class MappingCache {
 
     private synchronized long cachedIndexBytes() {
         long bytes = 0;
-        for (int i = 0; i < mapped.size(); i++) {
-            bytes += mapped.get(i).indexBytes();
+        for (final Segment segment : mapped.keySet()) {
+            bytes += segment.indexBytes();
         }
         return bytes;
     }
@@ -126,31 +130,33 @@ public final class MappingCache {
     }
 
     private synchronized List<Segment> addAndChoose(Segment segment) {
-        mapped.remove(segment);
-        mapped.add(segment);
-        long bytes = cachedIndexBytes();
+        final long bytes = segment.indexBytes();
+        remove(segment);
+        mapped.put(segment, bytes);
+        countedBytes += bytes;
         final List<Segment> victims = new ArrayList<>();
-        while (mapped.size() > 1 && (mapped.size() > mappingsMax || bytes > indexBytesMax)) {
-            final Segment victim = mapped.remove(oldest());
-            bytes -= victim.indexBytes();
+        while (mapped.size() > 1 && (mapped.size() > mappingsMax || countedBytes > indexBytesMax)) {
+            final Segment victim = oldestExcept(segment);
             victims.add(victim);
+            remove(victim);
         }
         return victims;
     }
 
-    /** The place of the least recently used segment, apart from the last one. */
-    private int oldest() {
-        int oldest = 0;
-        for (int i = 1; i < mapped.size() - 1; i++) {
+    /** Returns the least recently used of the other segments. */
+    private Segment oldestExcept(Segment newest) {
+        Segment oldest = newest;
+        for (final Segment each : mapped.keySet()) {
             // A difference, because the ticks may wrap.
-            if (mapped.get(i).lastUsed() - mapped.get(oldest).lastUsed() < 0) {
-                oldest = i;
+            if (each != newest && (oldest == newest || each.lastUsed() - oldest.lastUsed() < 0)) {
+                oldest = each;
             }
         }
         return oldest;
     }
 
     synchronized void remove(Segment segment) {
-        mapped.remove(segment);
+        final Long bytes = mapped.remove(segment);
+        countedBytes -= bytes == null ? 0 : bytes;
     }
 }

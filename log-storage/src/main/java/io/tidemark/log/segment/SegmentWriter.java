@@ -67,6 +67,8 @@ public final class SegmentWriter {
 
     private static final int PAGE = 4096;
     private static final int MAPPED_MIN = 1 << 20;
+    /** A broker has many small logs, and the recovery of each reads the zeros behind its batches. */
+    private static final int REPLICA_MAPPED_MIN = 128 << 10;
     /** The first size of a segment in a log that already holds as much. */
     private static final int FIRST_MAPPED_MAX = 4 << 20;
 
@@ -175,7 +177,7 @@ public final class SegmentWriter {
 
     /** Maps the file for batches up to a position. Near a limit of the process, it takes a small step. */
     private Mapping map(int end) throws IOException {
-        long step = MAPPED_MIN;
+        long step = settings.storesAllSizes() ? MAPPED_MIN : REPLICA_MAPPED_MIN;
         while (step - step / 4 < end || step < Math.min(FIRST_MAPPED_MAX, settings.logBytes())) {
             step *= 2;
         }

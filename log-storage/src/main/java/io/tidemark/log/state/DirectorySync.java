@@ -1,26 +1,32 @@
 package io.tidemark.log.state;
 
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
-import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.internal.WholeTransfer;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Tracks whether a log directory's entries are durable. A rolled segment is synced lazily, but always before the next
- * one is created: losing only the earlier file in a power failure would be indistinguishable from retention.
- * Thread-safe; the monitor is held during the fsync.
+ * Tracks whether a log directory's entries are durable. A rolled segment is synced lazily. Recovery finds a
+ * segment that a power failure has lost by the gap after its predecessor, and drops the later ones. The loss of the
+ * oldest segment would look like retention, so the directory is synced before the first roll and before a deletion.
+ *
+ * <p>Thread-safe. The monitor is held during the fsync, so a roll does not take it.
  */
 public final class DirectorySync {
+    private static final int COPY_BYTES = 128;
+
     private final FileSystem fileSystem;
     private final Path directory;
-    private boolean isNew;
+    private volatile boolean isNew;
     private boolean isDoubtful;
     private boolean isReplicaFileUnsynced;
-    private volatile long changes;
+    private final AtomicLong changes = new AtomicLong();
     private volatile long synced;
 
     DirectorySync(FileSystem fileSystem, Path directory) {
@@ -31,7 +37,7 @@ public final class DirectorySync {
     /** Records that the directory itself is new and not yet durable. */
     public synchronized void created() {
         isNew = true;
-        changes++;
+        changed();
     }
 
     /**
@@ -46,8 +52,13 @@ public final class DirectorySync {
     }
 
     /** Records a new entry. Call before publishing anything that depends on it. */
-    public synchronized void changed() {
-        changes++;
+    public void changed() {
+        changes.incrementAndGet();
+    }
+
+    /** Returns whether a power failure may still lose the directory itself. */
+    public boolean isNew() {
+        return isNew;
     }
 
     /**
@@ -56,7 +67,7 @@ public final class DirectorySync {
      * @return false when all are durable
      */
     public boolean isPending() {
-        return synced != changes;
+        return synced != changes.get();
     }
 
     /**
@@ -86,15 +97,9 @@ public final class DirectorySync {
         if (!isPending()) {
             return;
         }
-        final Path metadata = LogFile.PARTITION_METADATA.in(directory);
-        final String content = isDoubtful ? SmallFile.read(fileSystem, metadata) : null;
-        if (content != null) {
-            // Rewritten, because repeating a failed fsync can falsely succeed (D-05).
-            SmallFile.replace(fileSystem, metadata, content);
-        } else if (isNew) {
-            try (FileHandle file = fileSystem.open(metadata, OpenMode.WRITE)) {
-                file.force();
-            }
+        final long covered = changes.get();
+        if (isNew) {
+            forceTopicId();
         }
         if (isReplicaFileUnsynced) {
             ReplicaMetadataFile.force(fileSystem, directory);
@@ -107,6 +112,17 @@ public final class DirectorySync {
         isNew = false;
         isDoubtful = false;
         isReplicaFileUnsynced = false;
-        synced = changes;
+        synced = covered;
+    }
+
+    private void forceTopicId() throws IOException {
+        final Path path = LogFile.PARTITION_METADATA.in(directory);
+        try (FileHandle file = fileSystem.open(path, OpenMode.WRITE)) {
+            if (isDoubtful) {
+                // Repeating a failed fsync can falsely succeed (D-05). The same bytes in place need no disk space.
+                WholeTransfer.copy(file, path, 0, (int) file.size(), file, ByteBuffer.allocate(COPY_BYTES));
+            }
+            file.force();
+        }
     }
 }

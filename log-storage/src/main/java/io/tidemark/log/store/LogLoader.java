@@ -18,6 +18,7 @@ import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.recovery.RecoveredLog;
 import io.tidemark.log.recovery.SuspectPages;
+import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.state.DirectorySync;
@@ -27,9 +28,13 @@ import io.tidemark.log.state.StoreContext;
 import io.tidemark.log.write.FailureMarker;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** Creates or recovers the logs of a store. Different logs may be loaded concurrently. */
 public final class LogLoader {
@@ -44,6 +49,11 @@ public final class LogLoader {
     private final StoreContext host;
     private final OpenLog.Listener listener;
     private final DirectoryLayout layout;
+    private final Map<TopicPartition, Kept> kept =
+            new ConcurrentSkipListMap<>(Comparator.comparing(TopicPartition::toString));
+
+    /** A replica that has been recovered and not opened since. */
+    public record Kept(TopicPartition partition, UUID topicId, LogConfig config, Recovered found) {}
 
     public LogLoader(StoreMetadata storeMetadata, MappingCache cache, StoreContext host, OpenLog.Listener listener) {
         this.directories = storeMetadata.directories();
@@ -90,20 +100,67 @@ public final class LogLoader {
     public OpenLog open(TopicPartition partition, UUID topicId, LogConfig config, LogUse use, LongSupplier limit)
             throws IOException {
 
+        final Recovered found = takeOrRecover(partition, topicId, config, use);
+        final LogContext context = new LogContext(
+                partition, found.closed().logDir, host, limit, config.batchBytesMax(), use.isStandalone());
+        return start(context, topicId, found, config, use);
+    }
+
+    /**
+     * Recovers a broker's replica, and keeps the result for its {@link #open}.
+     *
+     * @return null if the caller must open the log now, because that records what the log may have lost
+     */
+    public @Nullable RecoveredLog recoverAndKeep(TopicPartition partition, UUID topicId, LogConfig config)
+            throws IOException {
+        if (!storeMetadata.isBrokers()) {
+            return null;
+        }
+        final Recovered found = takeOrRecover(partition, topicId, config, LogUse.REPLICA);
+        kept.put(partition, new Kept(partition, topicId, config, found));
+        return found.isWholeAfterKill() ? found.log() : null;
+    }
+
+    public boolean isRecovered(TopicPartition partition) {
+        return kept.containsKey(partition);
+    }
+
+    public List<Kept> kept() {
+        return List.copyOf(kept.values());
+    }
+
+    /** Releases the mappings of a kept replica. A later open recovers it again. */
+    public void discard(TopicPartition partition, UUID topicId) {
+        final Kept known = kept.get(partition);
+        if (known != null && known.topicId().equals(topicId)) {
+            kept.remove(partition);
+            known.found().log().view().retire();
+        }
+    }
+
+    private Recovered takeOrRecover(TopicPartition partition, UUID topicId, LogConfig config, LogUse use)
+            throws IOException {
         final SegmentDirectory logDir = new SegmentDirectory(
                 fileSystem,
                 directories.directoryOf(partition),
                 cache,
                 config.indexBytes(),
                 config.indexIntervalBytes());
+        final Kept known = kept.remove(partition);
+        if (known != null) {
+            final LogView view = known.found().log().view();
+            if (known.topicId().equals(topicId)
+                    && known.found().closed().logDir.equals(logDir)
+                    && fileSystem.exists(view.active().path())) {
+                return known.found();
+            }
+            view.retire();
+        }
         layout.requireSupported(logDir.directory());
         ArchiveOpening.requireRestored(fileSystem, logDir.directory());
-        final Recovered found = use == LogUse.REPLICA || storeMetadata.isBrokers()
+        return use == LogUse.REPLICA || storeMetadata.isBrokers()
                 ? recoverReplica(partition, topicId, logDir)
                 : recoverStandalone(partition, topicId, logDir, config);
-        final LogContext context =
-                new LogContext(partition, logDir, host, limit, config.batchBytesMax(), use.isStandalone());
-        return start(context, topicId, found, config, use);
     }
 
     private Recovered recoverReplica(TopicPartition partition, UUID topicId, SegmentDirectory logDir)
@@ -184,7 +241,15 @@ public final class LogLoader {
     }
 
     /** A log whose segments are ready to be used. */
-    private record Recovered(ClosedLog closed, LogEvidence evidence, RecoveredLog log, boolean isNew) {}
+    record Recovered(ClosedLog closed, LogEvidence evidence, RecoveredLog log, boolean isNew) {
+        /** Whether it is a replica that has all that the killed process wrote. The scan has synced its entries. */
+        boolean isWholeAfterKill() {
+            return closed instanceof ClosedReplica
+                    && evidence.wasOnlyKilled()
+                    && log.report().scanned()
+                    && log.report().lostOffsets() == 0;
+        }
+    }
 
     /** Whether a log whose id cannot be read has existed. Then it must not start over. */
     private boolean hasExisted(TopicPartition partition) throws IOException {
@@ -222,9 +287,13 @@ public final class LogLoader {
             final DirectorySync directorySync = owners.flushPoint().directorySync();
             if (found.isNew()) {
                 directorySync.created();
+            } else if (found.isWholeAfterKill()) {
+                if (recovered.flushedOffset() == 0) {
+                    // As for a new replica, the first flush makes the directory durable.
+                    directorySync.doubted(true);
+                }
             } else if (lastStop != LastStop.CLEAN) {
                 directorySync.doubted(!use.isStandalone() && recovered.flushedOffset() == 0);
-                // Sync now, because it needs disk space that may be gone by the first flush.
                 directorySync.sync();
             }
             found.closed().resetCompactionOfCopy(recovered.view().endOffset());

@@ -40,6 +40,7 @@ public final class StoreMaintenance {
     private final ChangedLogs changed = new ChangedLogs();
     private final Path directory;
     private final long retentionIntervalMs;
+    private volatile long flushesSelectedMs;
     private long nextWarningMs = Long.MIN_VALUE;
     private long checkpointsFromMs = Long.MIN_VALUE;
     private boolean hasParkedIdle;
@@ -78,6 +79,16 @@ public final class StoreMaintenance {
             flusher.startScheduled(all, nowMs);
             flusher.run(all, all, nowMs);
         }
+    }
+
+    /** Starts the background flushes that are due, unless a cycle has just looked for them. Thread-safe. */
+    public int startLateFlushes(OpenLogs open) {
+        final long nowMs = clock().nowMs();
+        if (nowMs - flushesSelectedMs < BUSY_PAUSE_MS || context.ownership().hasEnded()) {
+            return 0;
+        }
+        final List<OpenLog> all = open.all();
+        return flusher.run(all, all, nowMs);
     }
 
     StoreClock clock() {
@@ -152,6 +163,7 @@ public final class StoreMaintenance {
         if (context.ownership().hasEnded()) {
             return work;
         }
+        flushesSelectedMs = nowMs;
         work += flusher.run(all, logs, nowMs);
         if (checksAll || writers.mayExceedLimit()) {
             work += writers.park(all, context.reserve().isLow(), nowMs);

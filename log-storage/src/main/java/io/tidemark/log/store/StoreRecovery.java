@@ -1,9 +1,9 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.RecoveryListener;
+import io.tidemark.log.RecoveryReport;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.internal.LoggerNames;
 import java.util.List;
 import java.util.Optional;
@@ -12,13 +12,13 @@ import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
-/**
- * Recovers several logs of a store at once: each is opened and closed again, so that it counts as cleanly closed
- * afterwards. Used once, by the thread that waits for it.
- */
+/** Recovers several logs of a store at once, and reports each. Used once, by the thread that waits for it. */
 public final class StoreRecovery {
+    /** What the recovery of one log has found. */
+    public record Outcome(RecoveryReport report, long endOffset) {}
+
     private final Function<TopicPartition, Optional<UUID>> topicIds;
-    private final BiFunction<TopicPartition, UUID, OpenLog> opener;
+    private final BiFunction<TopicPartition, UUID, Outcome> recovery;
     private final RecoveryListener listener;
     private final int total;
     private int done;
@@ -26,11 +26,11 @@ public final class StoreRecovery {
 
     public StoreRecovery(
             Function<TopicPartition, Optional<UUID>> topicIds,
-            BiFunction<TopicPartition, UUID, OpenLog> opener,
+            BiFunction<TopicPartition, UUID, Outcome> recovery,
             RecoveryListener listener,
             int total) {
         this.topicIds = topicIds;
-        this.opener = opener;
+        this.recovery = recovery;
         this.listener = listener;
         this.total = total;
     }
@@ -51,14 +51,13 @@ public final class StoreRecovery {
     }
 
     private void recover(TopicPartition partition) {
-        final OpenLog log;
+        final Outcome outcome;
         try {
             final UUID topicId = topicIds.apply(partition)
                     .orElseThrow(() -> new StorageException("log directory has no topic id: log=" + partition
                             + "; its partition.metadata is missing, corrupt or of a later version:"
                             + " restore it; a standalone log gets a new one when it is opened"));
-            log = opener.apply(partition, topicId);
-            log.close();
+            outcome = recovery.apply(partition, topicId);
         } catch (final StorageException e) {
             reportFailed(partition, e);
             return;
@@ -70,7 +69,7 @@ public final class StoreRecovery {
             return;
         }
         synchronized (this) {
-            listener.recovered(partition, log.recoveryReport(), log.view().endOffset(), ++done, total);
+            listener.recovered(partition, outcome.report(), outcome.endOffset(), ++done, total);
         }
     }
 

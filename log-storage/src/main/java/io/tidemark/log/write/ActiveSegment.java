@@ -225,19 +225,11 @@ public final class ActiveSegment {
     }
 
     /**
-     * Does the fsync of the directory that a replica's next roll needs, during which its owner could serve no other
-     * log. A background flush does it only after the records, which is too late on a busy disk. Called by maintenance.
+     * Does the fsyncs that a replica's first roll needs, during which its owner could serve no other log. A background
+     * flush does them only after the records, which is too late on a busy disk. Not called by the owner.
      */
-    public void prepareRoll() throws IOException {
-        if (context.isStandalone()
-                || !isWriting()
-                || !flushPoint.directorySync().isPending()) {
-            return;
-        }
-        final LogView view = segments.view();
-        final int size = view.active().size();
-        if (size < PREPARED_BYTES_MIN
-                || size < settings.segmentBytes(context.reserve(), view.sizeBytes()) / PREPARED_PART) {
+    public void prepareRoll() {
+        if (context.isStandalone() || !flushPoint.directorySync().isNew() || !isRollNear()) {
             return;
         }
         synchronized (status.flushLock()) {
@@ -246,11 +238,28 @@ public final class ActiveSegment {
                     flushPoint.directorySync().sync();
                 }
             } catch (final NoDescriptorException e) {
-                throw e;
+                // A later call or the roll itself tries again.
+
             } catch (final IOException e) {
                 // Before the lock is released, because a repeated fsync can falsely succeed.
                 throw status.fail("log cannot be flushed to disk", e);
             }
+        }
+    }
+
+    private boolean isRollNear() {
+        final LogView view = segments.view();
+        final int size = view.active().size();
+        return (rollRequested && size > 0)
+                || (isWriting()
+                        && size >= PREPARED_BYTES_MIN
+                        && size >= settings.segmentBytes(context.reserve(), view.sizeBytes()) / PREPARED_PART);
+    }
+
+    /** A standalone log syncs at each roll, because its bounds file names its segments. */
+    private void syncBeforeRoll() throws IOException {
+        if (context.isStandalone() || flushPoint.directorySync().isNew()) {
+            flushPoint.directorySync().sync();
         }
     }
 
@@ -263,8 +272,7 @@ public final class ActiveSegment {
         Headroom.requireStack();
         fileCheck.requireActive();
         final Segment segment = Segment.empty(context.files(), baseOffset);
-        // Usually a no-op, after a flush or prepareRoll.
-        flushPoint.directorySync().sync();
+        syncBeforeRoll();
         try {
             return rollTo(segment, old, length, settle, use);
         } catch (final InternalError e) {
@@ -349,7 +357,7 @@ public final class ActiveSegment {
         }
         Headroom.requireStack();
         fileCheck.requireActive();
-        flushPoint.directorySync().sync();
+        syncBeforeRoll();
         final Segment segment = Segment.empty(context.files(), view.endOffset());
         try {
             rollIdleTo(segment, active);

@@ -100,6 +100,7 @@ public final class GuardedWrites {
     /** Rolls the active segment, or asks the owner thread to if there is one. Returns the number of work items. */
     public int roll() {
         active.requestRoll();
+        active.prepareRoll();
         return runOwnerWork();
     }
 

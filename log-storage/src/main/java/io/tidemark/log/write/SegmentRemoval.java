@@ -8,6 +8,7 @@ import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.MergeMarker;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
+import io.tidemark.log.state.DirectorySync;
 import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogStatus;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentRemoval {
     private final LogContext context;
     private final LogStatus status;
+    private final DirectorySync directorySync;
     /** Segments below the log start whose files remain, oldest first. */
     private final Queue<Expired> expired = new ConcurrentLinkedQueue<>();
 
@@ -43,6 +45,7 @@ public final class SegmentRemoval {
     public SegmentRemoval(LogOwners owners) {
         context = owners.context();
         status = owners.status();
+        directorySync = owners.flushPoint().directorySync();
     }
 
     /** Notes, without allocating, that a view's oldest segments have left. Call {@link #retireExpired} first. */
@@ -76,6 +79,10 @@ public final class SegmentRemoval {
             merge = null;
         }
         for (Expired next = expired.peek(); next != null; next = expired.peek()) {
+            if (!context.isStandalone()) {
+                // Its successor becomes the oldest segment, which a power failure must not lose alone.
+                directorySync.sync();
+            }
             markDeleted(next.segment());
             deleteWhenUnleased(next.segment(), next.mappings());
             expired.remove();

@@ -3,16 +3,20 @@ package io.tidemark.broker.internal;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntSupplier;
 import org.agrona.concurrent.Agent;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the log store's background fsyncs, one task at a time. Any thread may call {@link #execute}. */
 public final class FlushAgent implements Agent, Executor {
     private final String name;
+    private final IntSupplier whenIdle;
     private final AtomicReference<@Nullable Runnable> next = new AtomicReference<>();
     private volatile Runnable wakeUp = () -> {};
 
-    public FlushAgent(String name) {
+    /** {@code whenIdle} looks for due flushes, so that none waits for a maintenance thread that deletes files. */
+    public FlushAgent(String name, IntSupplier whenIdle) {
+        this.whenIdle = whenIdle;
         this.name = name;
     }
 
@@ -32,10 +36,10 @@ public final class FlushAgent implements Agent, Executor {
     @Override
     public int doWork() {
         Runnable task = next.getAndSet(null);
-        if (task == null) {
-            return 0;
-        }
         try {
+            if (task == null) {
+                return whenIdle.getAsInt();
+            }
             task.run();
         } catch (OutOfMemoryError shortage) {
             // The logs that were not flushed are selected again.

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** L-19, R-02: whose disk calls count as a thread's progress. */
 class DiskCallsTest {
     private final DiskCalls disk = new DiskCalls(new SystemFileSystem());
-    private final Agent agent = new FlushAgent("flush");
+    private final Agent agent = new FlushAgent("flush", () -> 0);
 
     @TempDir
     Path directory;

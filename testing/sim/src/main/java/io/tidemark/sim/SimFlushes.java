@@ -18,7 +18,7 @@ final class SimFlushes {
         if (flushBytes(process.world.parameters()) == LogConfig.UNLIMITED) {
             return Optional.empty();
         }
-        FlushAgent flushes = new FlushAgent("flush");
+        FlushAgent flushes = new FlushAgent("flush", store::startLateFlushes);
         SimProcess.SimAgent agent = process.add(flushes, park);
         flushes.wakeUp(agent::wake);
         store.flushOn(flushes);
