@@ -32,6 +32,9 @@ public final class FollowedPartition {
     /** Whether fetching is paused until {@link #onFlushed}. */
     boolean held;
 
+    /** Whether fetching is paused, because another thread changes the log end. */
+    boolean isTruncating;
+
     private Durability durability = Durability.REPLICATED;
     private final FollowerReads reads = new FollowerReads();
 
@@ -120,6 +123,16 @@ public final class FollowedPartition {
     /** Drops the replies to all requests so far. */
     void ignoreReplies() {
         requestId = Long.MAX_VALUE;
+    }
+
+    /** Pauses fetches and reads until {@link FollowerFetcher#onTruncationEnded}. */
+    public void beginTruncation() {
+        isTruncating = true;
+        ignoreReplies();
+    }
+
+    public boolean isTruncating() {
+        return isTruncating;
     }
 
     public boolean isHeld() {

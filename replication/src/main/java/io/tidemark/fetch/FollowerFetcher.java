@@ -161,6 +161,15 @@ public final class FollowerFetcher {
         }
     }
 
+    public void onTruncationEnded(FollowedPartition partition, boolean hasSucceeded, long nowNs) {
+        partition.isTruncating = false;
+        if (hasSucceeded) {
+            partition.refetch();
+        } else if (partition.leader != null) {
+            backOff(partition, nowNs);
+        }
+    }
+
     private int endBackOffs(long nowNs) {
         int work = 0;
         int kept = 0;

@@ -473,7 +473,7 @@ final class LeaderConnection implements ConnectionHandler {
                 partition.fetchQueued = false;
                 // Checked here instead of in enqueue, because the log can grow while the partition is queued (R7a).
                 partition.held = partition.needsFsyncBeforeFetch();
-                if (!partition.held) {
+                if (!partition.held && !partition.isTruncating) {
                     requested.add(partition);
                 }
             }

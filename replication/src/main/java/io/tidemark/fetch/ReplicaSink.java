@@ -25,7 +25,7 @@ public interface ReplicaSink {
      */
     boolean onDiverged(FollowedPartition partition, int epoch, long endOffset);
 
-    /** Restarts the log at the leader's log start, where its eviction ends, and returns whether it did. */
+    /** Begins to restart the log at the leader's log start, where its eviction ends. Returns whether it did. */
     boolean onOutOfRange(FollowedPartition partition, Eviction ofLeader);
 
     /** Receives the leader's offsets from a reply without data. */

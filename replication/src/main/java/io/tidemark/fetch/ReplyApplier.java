@@ -99,7 +99,8 @@ final class ReplyApplier {
             // The error is about an earlier log end, so ask again with the current one.
             ok = true;
         } else if (code == ErrorCode.DIVERGED) {
-            ok = diverged(partition, p);
+            // Without a truncation, an immediate retry would get the same reply.
+            ok = sink.onDiverged(partition, p.divergingEpoch(), p.divergingEndOffset()) && partition.isTruncating;
         } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE || code == ErrorCode.OFFSET_NOT_AVAILABLE) {
             // With the second code, a leader of release 0.6 would keep this replica out of the ISR.
             ok = sink.onOutOfRange(partition, evictionIn(p));
@@ -164,15 +165,5 @@ final class ReplyApplier {
                 p.divergingEpoch(),
                 Math.max(0, p.evictionLimitBytes()),
                 RetentionRules.KEEP_ALL);
-    }
-
-    /** Returns false if nothing was truncated, because an immediate retry would get the same reply. */
-    private boolean diverged(FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p) {
-        long logEndOffset = partition.log.logEndOffset();
-        int lastEpoch = LogEpochs.lastBatchEpoch(partition.log);
-        boolean ok = fetcher.sink.onDiverged(partition, p.divergingEpoch(), p.divergingEndOffset());
-        return ok
-                && (partition.log.logEndOffset() != logEndOffset
-                        || LogEpochs.lastBatchEpoch(partition.log) != lastEpoch);
     }
 }

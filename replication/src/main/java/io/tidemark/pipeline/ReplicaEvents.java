@@ -20,13 +20,10 @@ import org.slf4j.LoggerFactory;
 final class ReplicaEvents implements ReplicaSink {
     private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
 
-    private static final long TRUNCATING_MAX_NS = 100_000_000L;
-
     private final Lane lane;
     private final LaneContext context;
     private final LaneRing ring;
     private final SocketRing socketRing;
-    private long truncatingCycleNs;
 
     ReplicaEvents(Lane lane, LaneContext context, LaneRing ring, SocketRing socketRing) {
         this.lane = lane;
@@ -50,9 +47,6 @@ final class ReplicaEvents implements ReplicaSink {
 
     @Override
     public boolean onDiverged(FollowedPartition partition, int epoch, long endOffset) {
-        if (!mayTruncate()) {
-            return false;
-        }
         ReplicationEvent event = replicaSlot(EventType.REPLICA_DIVERGED, partition);
         event.fetchReply.fillDivergence(epoch, endOffset);
         return runReplica(event);
@@ -60,9 +54,6 @@ final class ReplicaEvents implements ReplicaSink {
 
     @Override
     public boolean onOutOfRange(FollowedPartition partition, Eviction ofLeader) {
-        if (!mayTruncate()) {
-            return false;
-        }
         ReplicationEvent event = replicaSlot(EventType.REPLICA_RESTART, partition);
         event.fetchReply.fillRestart(ofLeader);
         return runReplica(event);
@@ -73,16 +64,6 @@ final class ReplicaEvents implements ReplicaSink {
         ReplicationEvent event = replicaSlot(EventType.REPLICA_OFFSETS, partition);
         event.fetchReply.fillOffsets(highWatermark, logStartOffset);
         runReplica(event);
-    }
-
-    /**
-     * A truncation waits for several fsyncs, and one reply of a new leader can ask for hundreds. The lane must serve
-     * its other partitions meanwhile, so those that do not fit into this duty cycle fetch again.
-     */
-    private boolean mayTruncate() {
-        boolean isFirst = truncatingCycleNs != nowNs();
-        truncatingCycleNs = nowNs();
-        return isFirst || freshNowNs() - truncatingCycleNs < TRUNCATING_MAX_NS;
     }
 
     private ReplicationEvent replicaSlot(EventType type, FollowedPartition partition) {

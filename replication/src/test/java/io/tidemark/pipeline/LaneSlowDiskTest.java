@@ -1,25 +1,30 @@
 package io.tidemark.pipeline;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.partition.PartitionId;
+import io.tidemark.wire.ErrorCode;
 import java.util.List;
-import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** A lane keeps serving while a slow disk works through many logs. */
 class LaneSlowDiskTest extends LaneFixture {
     private static final int PARTITIONS = 5;
 
-    // Broker 2 has a diverged tail in every partition, and each truncation takes 200 ms.
-    @Test
-    void shouldEndTheDutyCycleAfterASlowTruncation() {
-        List<PartitionId> partitions = IntStream.range(0, PARTITIONS)
+    private List<PartitionId> partitions;
+    private LaneNode follower;
+
+    /** Broker 2 has a diverged tail in every partition, and its sync agent does not run. */
+    @BeforeEach
+    void diverge() {
+        partitions = IntStream.range(0, PARTITIONS)
                 .mapToObj(number -> cluster.create(number, 1, 1, 2))
                 .toList();
         cluster.advanceMs(1000);
-        LaneNode follower = cluster.node(2);
+        follower = cluster.node(2);
         LaneClient stray = connect(2);
         for (PartitionId pid : partitions) {
             client.produce(pid, -1, ALL, "common");
@@ -30,8 +35,7 @@ class LaneSlowDiskTest extends LaneFixture {
             stray.produce(pid, -1, LEADER, "tail");
             cluster.run();
         }
-        LongSupplier truncations = () -> follower.counters.snapshot().get("log.truncations");
-        cluster.busyNs = () -> truncations.getAsLong() * 200_000_000L;
+        follower.syncs = false;
         for (PartitionId pid : partitions) {
             cluster.states.put(
                     pid, cluster.state(pid).withUncleanLeader(cluster.node(1).self()));
@@ -39,15 +43,52 @@ class LaneSlowDiskTest extends LaneFixture {
             follower.apply(pid, cluster.state(pid));
         }
 
-        long mostInACycle = 0;
-        for (int cycle = 0; cycle < 100; cycle++) {
-            long before = truncations.getAsLong();
-            cluster.node(1).step();
-            follower.step();
-            mostInACycle = Math.max(mostInACycle, truncations.getAsLong() - before);
-        }
+        cluster.advanceMs(1000);
+    }
 
-        assertEquals(1, mostInACycle);
-        assertEquals(PARTITIONS, truncations.getAsLong());
+    private long truncations() {
+        return follower.counters.snapshot().get("log.truncations");
+    }
+
+    @Test
+    void shouldServeOtherPartitionsWhileTruncationsWaitForTheDisk() {
+        PartitionId other = cluster.create(PARTITIONS, 2, 1, 2);
+        cluster.advanceMs(1000);
+        long id = client.produce(other, -1, ALL, "served");
+        partitions.forEach(pid -> client.produce(pid, -1, LEADER, "next"));
+        cluster.run();
+        assertEquals(ErrorCode.NONE, client.reply(id).code());
+        assertEquals(0, truncations());
+
+        follower.syncs = true;
+        cluster.advanceMs(1000);
+        assertEquals(PARTITIONS, truncations());
+        for (PartitionId pid : partitions) {
+            assertArrayEquals(
+                    LaneCluster.bytesOf(cluster.node(1).log(pid), 2), LaneCluster.bytesOf(follower.log(pid), 2));
+        }
+    }
+
+    @Test
+    void shouldEndATruncationBeforeItLeads() {
+        // The lane sees the elections before the result of the one truncation that has run.
+        partitions.forEach(pid -> {
+            cluster.states.put(pid, cluster.state(pid).withUncleanLeader(follower.self()));
+            follower.apply(pid, cluster.state(pid));
+        });
+        follower.agent().sync().doWork();
+        LaneClient producer = connect(2);
+        partitions.forEach(pid -> producer.produce(pid, -1, ALL, "led"));
+        cluster.run();
+        follower.syncs = true;
+        cluster.advanceMs(1000);
+
+        assertEquals(1, truncations());
+        assertEquals(
+                List.of(2L, 3L, 3L, 3L, 3L),
+                partitions.stream()
+                        .map(pid -> follower.gauge(pid).highWatermark())
+                        .sorted()
+                        .toList());
     }
 }

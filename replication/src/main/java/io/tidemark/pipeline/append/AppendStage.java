@@ -33,7 +33,7 @@ public final class AppendStage {
         this.compaction = new CompactionGuard(faults);
         this.leader = new LeaderAppends(context, faults, fullLogs);
         this.follower = new FollowerAppends(context.counters(), faults, fullLogs, compaction);
-        this.roles = new RoleChanges(partitions, served, context, faults, compaction);
+        this.roles = new RoleChanges(partitions, served, context, faults, compaction, follower);
     }
 
     public void onEvent(ReplicationEvent event) {
@@ -71,7 +71,7 @@ public final class AppendStage {
     private void onLogWork(ReplicationEvent event) {
         Log log = event.command.log();
         if (!roles.owns(log)) {
-            // The log was released, and another thread may be closing it.
+            // Another thread may be truncating the log, or closing it after its release.
             return;
         }
         try {
@@ -101,13 +101,16 @@ public final class AppendStage {
             event.resolve(null);
         } else if (failure != null) {
             faults.fail(partition, failure);
+        } else {
+            follower.endTruncation(event, partition);
         }
     }
 
     /** Snapshots the producer tables for the next start. Nothing is appended afterwards. */
     public void onClose() {
         partitions.forEach(partition -> {
-            if (!partition.append.hasFailed()) {
+            partition.append.stopTruncation();
+            if (!partition.append.hasFailed() && partition.append.truncation() == null) {
                 ProducerReplay.snapshot(partition, partition.log.logEndOffset());
             }
         });

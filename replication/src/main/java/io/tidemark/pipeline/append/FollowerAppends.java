@@ -5,6 +5,7 @@ import io.tidemark.log.DiskFullException;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.retention.Eviction;
 import io.tidemark.partition.EpochHistory;
 import io.tidemark.partition.PartitionFollower;
 import io.tidemark.pipeline.context.LaneContext;
@@ -13,6 +14,7 @@ import io.tidemark.pipeline.context.LaneFaults;
 import io.tidemark.pipeline.event.FetchReply;
 import io.tidemark.pipeline.event.ReplicationEvent;
 import io.tidemark.pipeline.state.LanePartition;
+import io.tidemark.pipeline.state.Truncation;
 import io.tidemark.transport.ReceivedBatches;
 import io.tidemark.wire.ErrorCode;
 import java.util.function.LongConsumer;
@@ -121,19 +123,14 @@ final class FollowerAppends {
             return;
         }
         long start = partition.log.logStartOffset();
-        faults.touch(partition);
-        try {
-            if (target < partition.log.logEndOffset()
-                    && compaction.allowsTruncation(event, partition, target)
-                    && truncate(event, partition, target, partition.log::truncateTo)) {
+        if (target < partition.log.logEndOffset() && compaction.allowsTruncation(event, partition, target)) {
+            beginTruncation(partition, target, partition.log::truncateTo, () -> {
                 // Otherwise a retry of a truncated batch would count as a duplicate once this broker leads (R11).
                 ProducerReplay.rebuild(partition.handle.producers(), partition.log);
                 if (epoch == EpochHistory.NO_EPOCH) {
                     logGivenUp(partition, start, epochEnd, epochEnd);
                 }
-            }
-        } catch (StorageException e) {
-            faults.onStorageError(event, partition, e);
+            });
         }
     }
 
@@ -152,19 +149,15 @@ final class FollowerAppends {
             event.fail(ErrorCode.OFFSET_OUT_OF_RANGE, null);
             return;
         }
+        Eviction ofLeader = event.fetchReply.eviction();
         LongConsumer restart = offset -> {
-            partition.log.replicaRetention().inheritEviction(event.fetchReply.eviction());
+            partition.log.replicaRetention().inheritEviction(ofLeader);
             partition.log.truncateFullyAndStartAt(offset);
         };
-        faults.touch(partition);
-        try {
-            if (truncate(event, partition, leaderStart, restart)) {
-                partition.handle.producers().clear();
-                logGivenUp(partition, start, logEndOffset, leaderStart);
-            }
-        } catch (StorageException e) {
-            faults.onStorageError(event, partition, e);
-        }
+        beginTruncation(partition, leaderStart, restart, () -> {
+            partition.handle.producers().clear();
+            logGivenUp(partition, start, logEndOffset, leaderStart);
+        });
     }
 
     private static void logGivenUp(LanePartition partition, long fromOffset, long toOffset, long leaderStart) {
@@ -180,18 +173,34 @@ final class FollowerAppends {
         }
     }
 
-    /** Returns false if the disk is full. The log is then unchanged, and the next fetch reply causes a retry. */
-    private boolean truncate(ReplicationEvent event, LanePartition partition, long offset, LongConsumer truncation) {
+    private void beginTruncation(LanePartition partition, long offset, LongConsumer change, Runnable afterwards) {
         partition.handle.gauge().truncating(offset);
-        try {
-            truncation.accept(offset);
-        } catch (DiskFullException e) {
-            fullLogs.onTruncationRejected(partition, e);
-            event.fail(ErrorCode.STORAGE_ERROR, e.getMessage());
-            return false;
+        partition.log.releaseOwnership();
+        partition.append.truncation(new Truncation(partition.log, () -> change.accept(offset), () -> {
+            afterwards.run();
+            fullLogs.onTruncated(partition);
+            LaneCounters.add(counters.logTruncations(), 1);
+        }));
+    }
+
+    /** Applies the result of a truncation that has ended. A full disk leaves the log unchanged, and causes a retry. */
+    void endTruncation(ReplicationEvent event, LanePartition partition) {
+        Truncation truncation = partition.append.truncation();
+        if (truncation == null || truncation.isPending() || partition.append.hasFailed()) {
+            return;
         }
-        fullLogs.onTruncated(partition);
-        LaneCounters.add(counters.logTruncations(), 1);
-        return true;
+        faults.touch(partition);
+        Throwable failure = truncation.complete();
+        if (failure instanceof DiskFullException full && !truncation.hasSucceeded()) {
+            fullLogs.onTruncationRejected(partition, full);
+        } else if (failure != null) {
+            faults.fail(partition, failure);
+            partition.append.fail();
+        }
+        partition.append.truncation(null);
+        event.appendResult.endedTruncation(
+                failure == null ? ErrorCode.NONE : ErrorCode.STORAGE_ERROR,
+                partition.log.logStartOffset(),
+                partition.log.logEndOffset());
     }
 }

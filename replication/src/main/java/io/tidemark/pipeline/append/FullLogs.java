@@ -64,6 +64,9 @@ public final class FullLogs {
     /** Returns whether the log is still waiting for space. */
     private boolean poll(Map.Entry<LanePartition, Integer> entry, long nowNs) {
         LanePartition partition = entry.getKey();
+        if (partition.append.truncation() != null) {
+            return true;
+        }
         int pollsLeft = partition.progress.follower() == null ? 0 : Math.max(0, entry.getValue() - 1);
         entry.setValue(pollsLeft);
         boolean isFull;

@@ -16,15 +16,14 @@ import io.tidemark.pipeline.event.ReplicationEvent;
 import io.tidemark.pipeline.state.LanePartition;
 import io.tidemark.pipeline.state.LogHandle;
 import io.tidemark.pipeline.state.PartitionRole;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Adds and removes the lane's partitions, and derives this broker's role from each partition state. */
 final class RoleChanges {
-    /** The logs that this thread owns. */
-    private final Set<Log> logs = new HashSet<>();
+    private final Map<Log, LanePartition> logs = new HashMap<>();
 
     private final PartitionMap<LanePartition> partitions;
     private final PartitionMap<ServedPartition> served;
@@ -33,6 +32,7 @@ final class RoleChanges {
     private final Supplier<ClusterImage> image;
     private final LaneFaults faults;
     private final CompactionGuard compaction;
+    private final FollowerAppends follower;
     // Preallocated, because a fence can be the result of a full heap.
     private final Consumer<LanePartition> forget = RoleChanges::forgetRole;
 
@@ -41,7 +41,9 @@ final class RoleChanges {
             PartitionMap<ServedPartition> served,
             LaneContext context,
             LaneFaults faults,
-            CompactionGuard compaction) {
+            CompactionGuard compaction,
+            FollowerAppends follower) {
+        this.follower = follower;
         this.partitions = partitions;
         this.served = served;
         this.lane = context.config().lane();
@@ -52,7 +54,8 @@ final class RoleChanges {
     }
 
     boolean owns(Log log) {
-        return logs.contains(log);
+        LanePartition partition = logs.get(log);
+        return partition != null && partition.append.truncation() == null;
     }
 
     void onApplyState(ReplicationEvent event) {
@@ -63,9 +66,10 @@ final class RoleChanges {
             if (partition != null) {
                 disown(partition);
             }
-            logs.add(handle.log());
+
             handle.producers().moveToLane(lane);
             partition = new LanePartition(assignment.id(), handle);
+            logs.put(partition.log, partition);
             partitions.put(partition.id, partition);
             served.put(partition.id, partition.served);
             counters.metrics().onOpened(partition, image.get());
@@ -94,6 +98,10 @@ final class RoleChanges {
         }
         PartitionRole role = PartitionRole.of(state, partition.append.self());
         boolean isNewRole = role.isBegunBy(state, known, partition.append.role());
+        if (isNewRole) {
+            partition.append.stopTruncation();
+            follower.endTruncation(event, partition);
+        }
         if (isNewRole && !mayBegin(partition, role, state.leaderEpoch())) {
             partition.append.fail();
             return;
@@ -118,7 +126,8 @@ final class RoleChanges {
             faults.onViolation(partition, InvariantException.epochBelowLog(leaderEpoch, partition.log.latestEpoch()));
             return false;
         }
-        return faults.checkHighWatermark(partition, partition.progress.highWatermark());
+        return !partition.append.hasFailed()
+                && faults.checkHighWatermark(partition, partition.progress.highWatermark());
     }
 
     void onPartitionFailed(ReplicationEvent event) {

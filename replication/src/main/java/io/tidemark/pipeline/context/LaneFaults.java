@@ -150,6 +150,10 @@ public final class LaneFaults implements PartitionFaults {
      * be below the log start, because retention can still be using the value from before a truncation.
      */
     public boolean checkHighWatermark(LanePartition partition, long highWatermark) {
+        if (partition.followed.isTruncating()) {
+            // The progress stage lowers it when it learns the new log end.
+            return true;
+        }
         long start = partition.log.logStartOffset();
         long end = partition.log.logEndOffset();
         if (highWatermark <= end && (highWatermark >= start || partition.progress.leader() == null)) {

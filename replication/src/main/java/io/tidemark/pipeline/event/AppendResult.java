@@ -5,13 +5,14 @@ import io.tidemark.pipeline.state.Acknowledgement;
 import io.tidemark.wire.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
-/** What the append stage did with the batches of a PRODUCE or REPLICA_DATA event. */
+/** What the append stage did with the batches of an event, or with a follower's truncation. */
 public final class AppendResult implements Acknowledgement {
     private boolean hasGrown;
     private ErrorCode outcome = ErrorCode.NONE;
     private long baseOffset = -1;
     private long nextOffset = -1;
     private long appendTimeMs = -1;
+    private boolean hasEndedTruncation;
     private @Nullable TransactionMarker marker;
     private byte @Nullable [] recordErrors;
 
@@ -30,6 +31,17 @@ public final class AppendResult implements Acknowledgement {
     /** The follower has appended some or all of the batches. */
     public void copied() {
         hasGrown = true;
+    }
+
+    /** A truncation has ended with this outcome, and has left a log with these bounds. */
+    public void endedTruncation(ErrorCode code, long logStartOffset, long logEndOffset) {
+        alreadyStored(logStartOffset, logEndOffset, -1);
+        outcome = code;
+        hasEndedTruncation = true;
+    }
+
+    public boolean hasEndedTruncation() {
+        return hasEndedTruncation;
     }
 
     /** The log already holds the batch or the marker. {@code base} is -1 for a marker. */
@@ -54,6 +66,7 @@ public final class AppendResult implements Acknowledgement {
     void clear() {
         alreadyStored(-1, -1, -1);
         hasGrown = false;
+        hasEndedTruncation = false;
         marker = null;
         recordErrors = null;
     }

@@ -76,7 +76,7 @@ public final class ProducerTimers {
     /** Retention need not wait for the marker of a decided transaction, which full followers cannot commit (R34). */
     private void unpin(LanePartition partition) {
         long belowOffset = Math.min(partition.handle.gauge().pinnedBelow(), partition.progress.highWatermark());
-        if (belowOffset < 0 || partition.append.hasFailed()) {
+        if (belowOffset < 0 || partition.append.hasFailed() || partition.followed.isTruncating()) {
             return;
         }
         TransactionTable table = partition.handle.producers().transactions();

@@ -30,6 +30,7 @@ import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -84,6 +85,9 @@ public final class ProgressStage {
 
     public void onEvent(ReplicationEvent event, long eventNowNs) {
         nowNs = eventNowNs;
+        if (event.appendResult.hasEndedTruncation()) {
+            onTruncationEnded(event);
+        }
         switch (event.type()) {
             case PRODUCE -> onProduce(event);
             case FETCH -> onFetch(event);
@@ -91,7 +95,7 @@ public final class ProgressStage {
             case OFFSETS -> onOffsets(event);
             case DELETE_RECORDS -> RecordDeletion.onRequest(event, fetches, context.lease());
             case REPLICA_DATA, REPLICA_OFFSETS -> onReplicaData(event);
-            case REPLICA_DIVERGED, REPLICA_RESTART -> onReplicaTruncated(event);
+            case REPLICA_DIVERGED, REPLICA_RESTART -> onTruncationBegun(event);
             case APPLY_STATE -> onState(event);
             case ISR_RESULT -> onIsrResult(event);
             case FLUSHED -> onFlushed(event);
@@ -131,9 +135,10 @@ public final class ProgressStage {
             ProgressState progress = partition.progress;
             progress.markPublished();
             PartitionGauge gauge = partition.handle.gauge();
+            // The append stage has lowered the gauge for a truncation.
+            long highWatermark = partition.followed.isTruncating() ? gauge.highWatermark() : progress.highWatermark();
             gauge.stableOffset(partition.served.stableOffset(progress.highWatermark()));
-            gauge.publish(
-                    progress.role(), progress.leaderEpoch(), progress.highWatermark(), partition.log.logEndOffset());
+            gauge.publish(progress.role(), progress.leaderEpoch(), highWatermark, partition.log.logEndOffset());
         }
         changed.clear();
         unreplicated.flush();
@@ -270,16 +275,30 @@ public final class ProgressStage {
         markChanged(partition);
     }
 
-    private void onReplicaTruncated(ReplicationEvent event) {
+    private void onTruncationBegun(ReplicationEvent event) {
         LanePartition partition = event.partition();
-        PartitionFollower follower = partition == null ? null : partition.progress.follower();
-        if (partition != null && follower != null && !event.hasFailed()) {
-            follower.onTruncated(partition.log.logStartOffset(), partition.log.logEndOffset());
-            partition.served.onTruncated();
+        if (partition != null && !event.hasFailed()) {
             partition.followed.reads().reset();
-            partition.progress.moveHighWatermark(follower.highWatermark());
-            markChanged(partition);
+            if (partition.append.truncation() != null) {
+                partition.followed.beginTruncation();
+                markChanged(partition);
+            }
         }
+    }
+
+    private void onTruncationEnded(ReplicationEvent event) {
+        LanePartition partition = Objects.requireNonNull(event.partition());
+        long logStartOffset = event.appendResult.baseOffset();
+        long logEndOffset = event.appendResult.nextOffset();
+        PartitionFollower follower = partition.progress.follower();
+        if (follower != null) {
+            follower.onTruncated(logStartOffset, logEndOffset);
+        }
+        partition.progress.moveHighWatermark(
+                Math.max(logStartOffset, Math.min(partition.progress.highWatermark(), logEndOffset)));
+        partition.served.onTruncated();
+        fetcher.onTruncationEnded(partition.followed, event.appendResult.outcome() == ErrorCode.NONE, nowNs);
+        markChanged(partition);
     }
 
     private void onState(ReplicationEvent event) {
@@ -375,10 +394,15 @@ public final class ProgressStage {
     }
 
     /**
-     * Requests an fsync if the topic requires one. Another thread may have flushed the log, so the leader first gets
+     * Requests a truncation that has begun, or an fsync if the topic requires one.
+     * Another thread may have flushed the log, so the leader first gets
      * the current flushed offset, and a paused follower always requests an fsync, whose completion resumes it.
      */
     private void fsyncIfRequired(LanePartition partition) {
+        if (partition.followed.isTruncating() && partition.progress.follower() != null) {
+            requestSync(partition);
+            return;
+        }
         PartitionState state = partition.progress.state();
         if (state == null || !state.durability().requiresFsync() || partition.progress.role() == PartitionRole.NONE) {
             return;
@@ -388,8 +412,13 @@ public final class ProgressStage {
         if (leader != null) {
             leader.onFlushed(flushedOffset);
         }
-        if (!partition.progress.isFlushing()
-                && (flushedOffset < partition.log.logEndOffset() || partition.followed.isHeld())) {
+        if (flushedOffset < partition.log.logEndOffset() || partition.followed.isHeld()) {
+            requestSync(partition);
+        }
+    }
+
+    private void requestSync(LanePartition partition) {
+        if (!partition.progress.isFlushing()) {
             syncs.add(partition);
             partition.progress.beginFlush();
         }

@@ -7,6 +7,7 @@ import io.tidemark.log.thread.Runner;
 import io.tidemark.metrics.internal.LatencyRecorder;
 import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.pipeline.state.LanePartition;
+import io.tidemark.pipeline.state.Truncation;
 import java.util.LinkedList;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fsyncs one lane's logs in turn. Each fsync covers everything appended so far, so a slower disk yields larger group
  * commits.
+ *
+ * <p>A request for a partition with a {@link Truncation} runs that instead. One reply of a new leader can cause
+ * hundreds, so they take turns with the fsyncs for which acknowledgements wait.
  *
  * <p>Every {@link #offer} is completed by one event in the lane's ring. The agent pauses while the ring is full.
  *
@@ -29,6 +33,9 @@ public final class SyncAgent implements Agent {
 
     private static final int FSYNCS_PER_CYCLE = 64;
 
+    /** About what a truncation takes itself, so that both kinds of work get half of the time. */
+    private static final int FSYNCS_PER_TRUNCATION = 8;
+
     private final String name;
     private final LaneProxy lane;
     private final NanoClock clock;
@@ -37,6 +44,9 @@ public final class SyncAgent implements Agent {
     /** Requests that found no free file descriptor. An ArrayDeque would lose them if it could not grow. */
     @SuppressWarnings("JdkObsolete")
     private final Queue<LanePartition> deferred = new LinkedList<>();
+
+    @SuppressWarnings("JdkObsolete")
+    private final Queue<LanePartition> truncating = new LinkedList<>();
 
     private final AtomicLong requests = new AtomicLong();
     private final AtomicLong replies = new AtomicLong();
@@ -116,20 +126,39 @@ public final class SyncAgent implements Agent {
         for (int left = deferred.size(); left > 0 && publishResult(); left--) {
             fsync(deferred.remove());
         }
-        while (publishResult() && work < FSYNCS_PER_CYCLE) {
+        while (publishResult() && work < (truncating.isEmpty() ? FSYNCS_PER_CYCLE : FSYNCS_PER_TRUNCATION)) {
             LanePartition next = queue.poll();
             if (next == null) {
                 break;
             }
+            work += next.append.truncation() == null ? 1 : 0;
             fsync(next);
+        }
+        if (publishResult() && !truncating.isEmpty()) {
+            truncate(truncating.remove());
+            publishResult();
             work++;
         }
         return work;
     }
 
+    private void truncate(LanePartition partition) {
+        // A change of the role may have ended it.
+        Truncation truncation = partition.append.truncation();
+        if (truncation != null) {
+            truncation.run();
+        }
+        completed = partition;
+    }
+
     private void fsync(LanePartition partition) {
         unfinished = partition;
         failure = null;
+        if (partition.append.truncation() != null) {
+            truncating.add(partition);
+            unfinished = null;
+            return;
+        }
         try {
             boolean isDirty = partition.log.flushedOffset() < partition.log.logEndOffset();
             long startNs = clock.nanoTime();

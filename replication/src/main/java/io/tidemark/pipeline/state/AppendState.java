@@ -15,6 +15,8 @@ public final class AppendState {
     private Replica self = Replica.NONE;
     private boolean hasFailed;
     private boolean isOutdated;
+    /** Also read by the sync agent. */
+    private volatile @Nullable Truncation truncation;
 
     /** Notes the incarnation of this broker for which the conductor has sent a state. */
     public void assignedTo(Replica process) {
@@ -26,13 +28,33 @@ public final class AppendState {
         role = ownRole;
     }
 
+    /** Null ends the truncation. */
+    public void truncation(@Nullable Truncation begun) {
+        truncation = begun;
+    }
+
+    /** Returns the truncation whose result the stage has not applied yet. */
+    public @Nullable Truncation truncation() {
+        return truncation;
+    }
+
+    /** After this call, no other thread changes the log's end. */
+    public void stopTruncation() {
+        Truncation begun = truncation;
+        if (begun != null) {
+            begun.stop();
+        }
+    }
+
     public void forgetRole() {
+        stopTruncation();
         state = null;
         role = PartitionRole.NONE;
     }
 
     /** Blocks all further writes, because the log has failed or was released. */
     public void fail() {
+        stopTruncation();
         hasFailed = true;
         role = PartitionRole.NONE;
     }
