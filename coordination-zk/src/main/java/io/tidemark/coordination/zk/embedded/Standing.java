@@ -132,11 +132,11 @@ record Standing(Greeting own, Map<String, Greeting> heard) {
                     + "; check the data directories and URIs";
         }
         if (own.awaited() != null) {
+            String member = own.member().id() + "=" + own.member();
             return "the ensemble's list lacks this member: list="
                     + bestInformed().map(Greeting::roster).map(Roster::toString).orElse("unknown")
-                    + "; check the URI, or run tidemark coordination members add URI "
-                    + own.member().id() + "="
-                    + own.member();
+                    + "; check the URI, or run tidemark coordination members add URI " + member
+                    + "; if it replaces a member, run tidemark coordination members replace URI OLD_ID " + member;
         }
         if (!own.hasData()
                 && fellows().isEmpty()
