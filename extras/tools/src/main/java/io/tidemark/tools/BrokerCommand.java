@@ -13,6 +13,7 @@ import io.tidemark.tools.cli.TextFiles;
 import io.tidemark.tools.cli.UnusedSecurity;
 import io.tidemark.tools.metadata.LocalMoveRequest;
 import io.tidemark.tools.system.CommandFailure;
+import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Shutdown;
 import io.tidemark.tools.system.Worker;
 import java.nio.file.Path;
@@ -35,13 +36,15 @@ import picocli.CommandLine.Option;
         name = "broker",
         description = {
             "Runs a broker until SIGTERM or Ctrl-C, then shuts it down cleanly. Exits with 1 if the broker fails.",
-            "Prints one line when it is ready: ready broker=ID address=HOST:PORT [http=HOST:PORT]"
-                    + " [kafka=HOST:PORT] [state=FENCED] data=DIR"
+            "Prints one line when it has started: ready broker=ID address=HOST:PORT [http=HOST:PORT]"
+                    + " [kafka=HOST:PORT] [state=FENCED] data=DIR",
+            "Prints another when its replicas have caught up, so that the next broker may restart: caught-up broker=ID"
         })
 class BrokerCommand extends Subcommand implements Callable<Integer> {
     private static final String READY = "ready broker=";
 
     private static final Duration GRACE_MIN = Duration.ofSeconds(30);
+    private static final Duration READINESS_POLL = Duration.ofMillis(100);
 
     private static final String JAAS_KEY = "sasl.jaas.config";
     private static final Pattern SECRET_KEYS = ConfigKeys.anyOf(
@@ -155,7 +158,8 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
             }
         });
         try (broker;
-                Worker moves = Worker.named("tidemark-move-requests")) {
+                Worker moves = Worker.named("tidemark-move-requests");
+                Worker readiness = Worker.named("tidemark-readiness")) {
             shutdown.hold();
             if (broker.coordination().equals("local:")) {
                 LocalMoveRequest requests =
@@ -172,6 +176,7 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
                     + (status == BrokerState.Status.RUNNING ? "" : " state=" + status) + " data="
                     + checked.dataDirectory().toAbsolutePath());
             out().flush();
+            var unused = readiness.run(() -> reportCatchUp(broker));
             runUntilShutdown(broker, shutdown);
         }
         BrokerState last = broker.state();
@@ -180,6 +185,18 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
                     "the broker failed: brokerId=" + checked.brokerId() + ", reason=" + last.reason()
                             + "; see its log, then restart it",
                     last.cause().get());
+        }
+    }
+
+    /** Prints a line once {@code /ready} passes, unless the thread is interrupted first. */
+    private void reportCatchUp(Broker broker) {
+        while (!Thread.currentThread().isInterrupted()) {
+            if (broker.health().isReady()) {
+                out().println("caught-up broker=" + broker.brokerId());
+                out().flush();
+                return;
+            }
+            Machine.park(READINESS_POLL.toNanos());
         }
     }
 
