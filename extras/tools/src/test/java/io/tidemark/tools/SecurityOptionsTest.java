@@ -44,7 +44,7 @@ class SecurityOptionsTest {
 
     /** Options that need a test of their own. The commands that change members connect as the one that lists them. */
     private static final Pattern TESTED_SEPARATELY = Pattern.compile("user add --password-file|user \\w+ --file"
-            + "|demo --secure|coordination members list --tls"
+            + "|demo --secure|coordination members list --tls|coordination members \\w+ --command-config"
             + "|coordination members (add|remove|replace) --(tls|tls-trust|tls-key|credentials-file)");
 
     private static final Pattern APPLIED = Pattern.compile("supports neither authentication nor TLS"
@@ -122,14 +122,15 @@ class SecurityOptionsTest {
                 if (isRepeated && !Boolean.getBoolean("tidemark.long")) {
                     continue;
                 }
-                boolean isFile = flag.equals("--command-config");
+                boolean isFile = flag.endsWith("-command-config");
                 String given = option.arity().max() == 0 ? flag : flag + "=" + (isFile ? file : credentials);
                 for (String variant : variants(name, command)) {
                     List<String> args = words(name + " " + argumentsOf(name) + " " + variant);
                     args.add(given);
                     String err = run(Map.of(), args);
                     count++;
-                    if (!APPLIED.matcher(err).find() && !unused(err).contains(isFile ? "coordination.tls" : flag)) {
+                    String reported = isFile && isClient(command) ? "coordination.tls" : flag;
+                    if (!APPLIED.matcher(err).find() && !unused(err).contains(reported)) {
                         ignored.add(args + ": " + err);
                     }
                 }
@@ -140,7 +141,8 @@ class SecurityOptionsTest {
     }
 
     private static boolean isClient(CommandSpec command) {
-        return command.optionsMap().containsKey("--command-config");
+        OptionSpec brokers = command.findOption("--brokers");
+        return brokers != null && brokers.type() == String.class;
     }
 
     private static List<String> variants(String name, CommandSpec command) {

@@ -3,7 +3,7 @@ package io.tidemark.tools.check;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
-import io.tidemark.tools.cli.SecurityOptions;
+import io.tidemark.tools.cli.ServiceOptions;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.Machine;
@@ -32,7 +32,7 @@ final class CoordinationCheckCommand extends Subcommand implements Callable<Inte
     private String uri = "";
 
     @Mixin
-    private SecurityOptions security = new SecurityOptions();
+    private ServiceOptions security = new ServiceOptions();
 
     @Option(
             names = "--timeout",

@@ -3,7 +3,7 @@ package io.tidemark.tools.check;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.Coordinations;
-import io.tidemark.tools.cli.SecurityOptions;
+import io.tidemark.tools.cli.ServiceOptions;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.system.Shutdown;
 import java.io.File;
@@ -47,7 +47,7 @@ final class CoordinationServeCommand extends Subcommand implements Callable<Inte
     private boolean forceNewEnsemble;
 
     @Mixin
-    private SecurityOptions security = new SecurityOptions();
+    private ServiceOptions security = new ServiceOptions();
 
     @Override
     public Integer call() throws InterruptedException, IOException {

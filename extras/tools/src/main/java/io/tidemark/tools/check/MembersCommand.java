@@ -5,7 +5,7 @@ import io.tidemark.coordination.CoordinationMembers;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.tools.cli.CommandGroup;
-import io.tidemark.tools.cli.SecurityOptions;
+import io.tidemark.tools.cli.ServiceOptions;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.cli.UnusedSecurity;
@@ -57,7 +57,7 @@ final class MembersCommand extends CommandGroup {
         private String uri = "";
 
         @Mixin
-        private SecurityOptions security = new SecurityOptions();
+        private ServiceOptions security = new ServiceOptions();
 
         @Option(
                 names = "--timeout",

@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
  * Credentials and TLS options for the coordination service. Secrets are passed in files, because other users of the
  * machine can read a command line.
  */
-public final class SecurityOptions {
+public class SecurityOptions {
     @Spec
     private @Nullable CommandSpec spec;
 
@@ -76,13 +76,16 @@ public final class SecurityOptions {
                 .toList();
     }
 
-    /** Like {@link #security()}, for an embedded ZooKeeper. Warns of the option that it cannot apply. */
+    /** Like {@link #security()}, for an embedded ZooKeeper. Warns of the setting that it cannot apply. */
     public CoordinationSecurity forMembers(PrintStream err) {
-        new UnusedSecurity(err)
-                .warn(
-                        anyHost ? List.of("--tls-any-host") : List.of(),
-                        "an embedded ZooKeeper always verifies host names; use a name from each certificate");
-        return security();
+        CoordinationSecurity security = security();
+        if (security.tls().filter(config -> !config.verifyHostname()).isPresent()) {
+            new UnusedSecurity(err)
+                    .warn(
+                            List.of(anyHost ? "--tls-any-host" : "coordination.tls.verify.hostname"),
+                            "an embedded ZooKeeper always verifies host names; use a name from each certificate");
+        }
+        return security;
     }
 
     private static void put(Map<String, String> settings, String name, @Nullable String value) {

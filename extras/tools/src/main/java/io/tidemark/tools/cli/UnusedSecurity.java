@@ -41,14 +41,28 @@ public final class UnusedSecurity {
 
     /** For a client that is given the addresses of brokers, and so never contacts the coordination service. */
     void checkWithoutCoordination(List<String> options, Map<String, String> file, SecurityConfig security) {
-        List<String> keys = keys(file, key -> key.startsWith(COORDINATION) && isKnown(key));
+        // One file serves all commands. Its keys are suspect only if the brokers lack the same kind of protection.
+        boolean hasTls = security.protocol().usesTls();
+        boolean hasLogin =
+                security.protocol().usesSasl() || (hasTls && security.keyStore().isPresent());
+        Predicate<String> isCovered = key -> key.startsWith(COORDINATION + "tls") ? hasTls : hasLogin;
+        List<String> keys = keys(file, key -> key.startsWith(COORDINATION) && isKnown(key) && !isCovered.test(key));
         warn(
                 Stream.concat(options.stream(), keys.stream()).toList(),
                 "such settings are only for --coordination URI, and this command connects directly to brokers, "
-                        + (security.protocol().usesTls() ? "with" : "WITHOUT") + " TLS and "
+                        + (hasTls ? "with" : "WITHOUT") + " TLS and "
                         + (security.protocol().usesSasl() ? "with" : "without") + " a login. For brokers, use"
                         + " --command-config FILE with security.protocol, ssl.truststore.location,"
                         + " ssl.keystore.location, or sasl.username and sasl.password.file");
+    }
+
+    /** For a command that connects only to the coordination service, and has no security settings for that. */
+    void checkWithoutBrokers(Map<String, String> file) {
+        warn(
+                keys(file, CLIENT_KEYS.asMatchPredicate()),
+                "such settings are only for brokers, and this command connects to the coordination service. For that,"
+                        + " add coordination.tls.trust.file, coordination.tls.key.file or"
+                        + " coordination.credentials.file");
     }
 
     /** Checks the keys of {@code --command-config}. */

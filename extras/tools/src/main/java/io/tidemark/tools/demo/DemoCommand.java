@@ -1,6 +1,6 @@
 package io.tidemark.tools.demo;
 
-import io.tidemark.tools.cli.SecurityOptions;
+import io.tidemark.tools.cli.ServiceOptions;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.CommandFailure;
@@ -75,7 +75,7 @@ public final class DemoCommand extends Subcommand implements Callable<Integer> {
     private boolean restore;
 
     @Mixin
-    private SecurityOptions security = new SecurityOptions();
+    private ServiceOptions security = new ServiceOptions();
 
     @Option(
             names = "--input",

@@ -33,7 +33,8 @@ public record LocalMoveRequest(Path directory) {
     void send(String uri, Map<String, String> security, boolean isDryRun) {
         Properties request = new Properties();
         security.forEach((name, value) -> request.setProperty(
-                name, name.endsWith(".file") ? Path.of(value).toAbsolutePath().toString() : value));
+                name,
+                name.endsWith(".file") ? TextFiles.path(value).toAbsolutePath().toString() : value));
         request.setProperty(URI, uri);
         request.setProperty(DRY_RUN, Boolean.toString(isDryRun));
         StringWriter text = new StringWriter();

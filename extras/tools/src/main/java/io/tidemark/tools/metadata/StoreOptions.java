@@ -3,10 +3,13 @@ package io.tidemark.tools.metadata;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.migration.MetadataStore;
+import io.tidemark.tools.cli.ServiceOptions;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
@@ -16,6 +19,7 @@ final class StoreOptions {
 
     private final Map<String, OptionSpec> bySetting = new LinkedHashMap<>();
     private final String prefix;
+    private final OptionSpec commandConfig;
     private OptionSpec uri;
 
     /** The prefix, such as {@code --} or {@code --from-}, starts the names of the security options. */
@@ -28,6 +32,14 @@ final class StoreOptions {
                 .description("zk://HOST:PORT/PATH, etcd://HOST:PORT/PATH, postgresql://HOST/DATABASE/CLUSTER"
                         + " or local:/DIR. A broker with"
                         + " coordination=local: uses local:/DATA_DIRECTORY/coordination.")
+                .build();
+        // In a move, the plain name stands for the store that the cluster uses now.
+        String[] aliases = prefix.equals("--from-") ? new String[] {"--command-config"} : new String[0];
+        this.commandConfig = OptionSpec.builder(prefix + "command-config", aliases)
+                .type(Path.class)
+                .paramLabel("FILE")
+                .description(
+                        "A properties file whose coordination.* keys give TLS and the login for " + uriNames[0] + ".")
                 .build();
 
         add("credentials-file", "credentials.file", "User and password for this store.");
@@ -62,6 +74,7 @@ final class StoreOptions {
     /** Adds the options to a command; call it from a {@code @Spec} method. */
     void addTo(CommandSpec command) {
         command.addOption(uri);
+        command.addOption(commandConfig);
         bySetting.values().forEach(command::addOption);
     }
 
@@ -69,7 +82,7 @@ final class StoreOptions {
         return uri.getValue();
     }
 
-    /** Returns the options by the names of {@link CoordinationSecurity#SETTINGS}. */
+    /** Returns the options and the keys of their file by the names of {@link CoordinationSecurity#SETTINGS}. */
     Map<String, String> settings() {
         Map<String, String> settings = new LinkedHashMap<>();
         bySetting.forEach((setting, option) -> {
@@ -81,12 +94,12 @@ final class StoreOptions {
                 settings.put(setting, Boolean.toString(setting.equals("tls")));
             }
         });
-        return settings;
+        return ServiceOptions.withFile(settings, commandConfig.getValue(), commandConfig.command());
     }
 
     /** Returns the names of the security options that the command line has. */
     List<String> given() {
-        return bySetting.values().stream()
+        return Stream.concat(Stream.of(commandConfig), bySetting.values().stream())
                 .filter(option -> !option.originalStringValues().isEmpty())
                 .map(OptionSpec::longestName)
                 .toList();
