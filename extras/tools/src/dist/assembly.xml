@@ -26,6 +26,7 @@
         <include>CONTRIBUTING.md</include>
         <include>LICENSE</include>
         <include>README.md</include>
+        <include>SECURITY.md</include>
         <include>docs/**</include>
         <include>examples/README.md</include>
         <include>examples/spring-kafka/pom.xml</include>

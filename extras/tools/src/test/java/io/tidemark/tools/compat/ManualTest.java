@@ -50,6 +50,18 @@ final class ManualTest {
     }
 
     @Test
+    void shouldKeepTheReadingPathShort() throws IOException {
+        List<String> pages = find("(?m)^\\d+\\. \\[.*?]\\((.*?)\\)", page("README.md"));
+        int words = 0;
+        for (String name : pages) {
+            words += find("(\\S+)", page(name)).size();
+        }
+
+        assertTrue(pages.contains("tutorial.md"));
+        assertTrue(words <= 10_000, "words=" + words);
+    }
+
+    @Test
     void shouldLoadTheBrokerExample() throws IOException {
         BrokerConfig config = BrokerConfig.from(properties(example("reference/config.md", "properties")));
 
