@@ -174,12 +174,17 @@ class BackupGuideTest {
         assertTrue(run.err().contains(text), run.describe());
     }
 
-    /** Runs the commands below a heading, with this test's servers and directories. */
-    private void follow(String page, String heading) throws IOException {
-        List<String> commands = Files.readAllLines(Path.of("../../docs/operations", page)).stream()
+    /** Returns the lines between a heading and the next one. */
+    static Stream<String> section(String page, String heading) throws IOException {
+        return Files.readAllLines(Path.of("../../docs/operations", page)).stream()
                 .dropWhile(line -> !line.endsWith("# " + heading))
                 .skip(1)
-                .takeWhile(line -> !line.startsWith("#"))
+                .takeWhile(line -> !line.startsWith("#"));
+    }
+
+    /** Runs the commands below a heading, with this test's servers and directories. */
+    private void follow(String page, String heading) throws IOException {
+        List<String> commands = section(page, heading)
                 .filter(line -> line.startsWith("tidemark "))
                 .toList();
         assertFalse(commands.isEmpty(), heading);
