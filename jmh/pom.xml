@@ -14,6 +14,9 @@
   <properties>
     <aeron.version>1.51.0</aeron.version>
     <jraft.version>1.4.1</jraft.version>
+    <!-- The version that JRaft uses, whose class path would otherwise have two. -->
+    <rocksdb.version>8.8.1</rocksdb.version>
+    <sqlite.version>3.53.4.0</sqlite.version>
     <!-- The smoke test runs benchmarks in its own JVM, and ProcessCpu needs this. -->
     <test.module.jvm>-XX:-UseDynamicNumberOfCompilerThreads</test.module.jvm>
     <!-- ./verify sets this, because no test needs the merged jar. -->
@@ -117,6 +120,17 @@
     <dependency>
       <groupId>net.openhft</groupId>
       <artifactId>chronicle-queue</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.rocksdb</groupId>
+      <artifactId>rocksdbjni</artifactId>
+      <version>${rocksdb.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>org.xerial</groupId>
+      <artifactId>sqlite-jdbc</artifactId>
+      <version>${sqlite.version}</version>
+      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
@@ -229,6 +243,15 @@
                     <exclude>module-info.class</exclude>
                     <exclude>META-INF/versions/*/module-info.class</exclude>
                   </excludes>
+                </filter>
+                <!-- The libraries for all platforms would add 60 MB. -->
+                <filter>
+                  <artifact>org.rocksdb:rocksdbjni</artifact>
+                  <includes>
+                    <include>org/**</include>
+                    <include>librocksdbjni-linux64.so</include>
+                    <include>librocksdbjni-linux-aarch64.so</include>
+                  </includes>
                 </filter>
               </filters>
               <transformers>

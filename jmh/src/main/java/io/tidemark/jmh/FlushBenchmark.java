@@ -29,8 +29,8 @@ import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures durable appends per second: each thread appends a 100-byte record to one shared log and calls {@link
- * Log#flush()}. One thread is limited by the time of an fsync. Several threads share each fsync. The
+ * Measures durable appends per second: each thread appends a 100-byte record to one {@link DurableStore}, and waits
+ * for its fsync. One thread is limited by the time of an fsync. Several threads share each fsync. The
  * benchmarks with {@link Tenant} give each thread a log of its own, and compare {@code flush} with {@code whenDurable}.
  */
 @BenchmarkMode(Mode.Throughput)
@@ -41,33 +41,25 @@ import org.openjdk.jmh.annotations.Warmup;
 @SuppressWarnings("NullAway.Init")
 public class FlushBenchmark extends PeerBenchmark {
     private final byte[] value = new byte[100];
-    private BenchmarkDirectory directory;
-    private Log log;
 
     public FlushBenchmark() {}
 
-    @Setup(Level.Trial)
-    public void open() throws IOException {
-        directory = new BenchmarkDirectory();
-        log = Log.open(directory.path());
-    }
-
-    @TearDown(Level.Trial)
-    public void close() throws IOException {
-        log.close();
-        directory.delete();
+    @Benchmark
+    @Threads(1)
+    public void oneThread(DurableStore store) throws Exception {
+        store.append(value);
     }
 
     @Benchmark
-    @Threads(1)
-    public long oneThread() {
-        return appendAndFlush();
+    @Threads(8)
+    public void eightThreads(DurableStore store) throws Exception {
+        store.append(value);
     }
 
     @Benchmark
     @Threads(16)
-    public long sixteenThreads() {
-        return appendAndFlush();
+    public void sixteenThreads(DurableStore store) throws Exception {
+        store.append(value);
     }
 
     @Benchmark
@@ -168,11 +160,5 @@ public class FlushBenchmark extends PeerBenchmark {
         public void close() throws IOException {
             file.close();
         }
-    }
-
-    private long appendAndFlush() {
-        long offset = log.append(value);
-        log.flush();
-        return offset;
     }
 }

@@ -56,8 +56,9 @@ public final class ClusterWorker {
             if (!type.supports(load)) {
                 throw new IllegalArgumentException("unsupported load: cluster=" + type + ", load=" + load);
             }
+            failovers.restore();
             Map<String, Double> metrics = switch (load.pace()) {
-                case FAILOVER -> failovers.sample(load);
+                case FAILOVER, FIRST_FAILOVER, RESTART -> failovers.sample(load);
                 case JOIN ->
                     groups.computeIfAbsent(load, key -> new GroupJoins(cluster, key))
                             .sample();

@@ -3,18 +3,17 @@ package io.tidemark.jmh.cluster;
 import io.tidemark.jmh.cluster.RunningCluster.TopicSender;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Kills a broker, and measures the {@code ms} until each partition has acknowledged a record. It then restarts the
- * broker and gives it its partitions back. All samples of a load use one topic.
+ * Kills a broker, and measures the {@code ms} until each partition has acknowledged a record. For a restart, the
+ * broker starts again at once. All samples of a load use one topic.
  */
 final class Failovers {
-    /** Kafka's controller runs in broker 0. */
-    private static final int KILLED = 1;
-
     private final Site site;
     private final RunningCluster cluster;
     private final Map<Load, TopicSender> senders = new HashMap<>();
+    private @Nullable TopicSender failedOver;
 
     Failovers(Site site, RunningCluster cluster) {
         this.site = site;
@@ -28,13 +27,25 @@ final class Failovers {
             senders.put(load, sender);
         }
         long startNs = System.nanoTime();
-        site.kill(KILLED);
+        site.kill(Site.KILLED);
+        if (load.pace() == Load.Pace.RESTART) {
+            site.restart(Site.KILLED);
+        } else {
+            failedOver = sender;
+        }
         sender.sendToEachPartition();
-        double ms = (System.nanoTime() - startNs) / 1e6;
-        site.restart(KILLED);
-        Startup.await("a full ISR", sender::hasFullIsr);
-        Startup.await("the preferred leaders", sender::electPreferred);
-        sender.sendToEachPartition();
-        return Map.of("ms", ms);
+        return Map.of("ms", (System.nanoTime() - startNs) / 1e6);
+    }
+
+    /** After a failover, restarts the broker and gives it its partitions back. Only a further sample needs that. */
+    void restore() throws Exception {
+        TopicSender sender = failedOver;
+        if (sender != null) {
+            failedOver = null;
+            site.restart(Site.KILLED);
+            Startup.await("a full ISR", sender::hasFullIsr);
+            Startup.await("the preferred leaders", sender::electPreferred);
+            sender.sendToEachPartition();
+        }
     }
 }

@@ -32,7 +32,7 @@ import org.agrona.IoUtil;
 final class JraftCluster implements RunningCluster {
     private static final int ELECTION_TIMEOUT_MS = 30_000;
 
-    /** At full load, an application batches its records, as Tidemark's producer does. */
+    /** At full load, an application batches its records, as Tidemark's producer does. Commands are not batched. */
     private static final int RECORDS_PER_TASK = 10;
 
     private final List<PeerId> peers = new ArrayList<>();
@@ -126,11 +126,13 @@ final class JraftCluster implements RunningCluster {
 
         GroupSender(List<Node> nodes, Load load, Runnable onCommit) {
             this.nodes = nodes;
-            value = load.option().isCounter() ? ReplicatedCounter.encode(1) : load.newValue();
+            value = load.newValue();
             isReading = load.option() == Load.Option.COUNTER_READ;
             leader = nodes.stream().filter(Node::isLeader).findAny().orElseThrow();
             this.onCommit = onCommit;
-            batch = ByteBuffer.allocate(value.length * (load.pace() == Load.Pace.THROUGHPUT ? RECORDS_PER_TASK : 1));
+            boolean isBatched =
+                    load.pace() == Load.Pace.THROUGHPUT && !load.option().isCounter();
+            batch = ByteBuffer.allocate(value.length * (isBatched ? RECORDS_PER_TASK : 1));
         }
 
         private void count(Status status, int records) {

@@ -21,7 +21,12 @@ final class KafkaCluster {
             try (Writer writer = Files.newBufferedWriter(file)) {
                 brokerProperties(site, id).store(writer, null);
             }
-            site.start(id, KafkaCluster.class, file.toString(), clusterId);
+            site.start(
+                    id,
+                    KafkaCluster.class,
+                    file.toString(),
+                    clusterId,
+                    site.dataDirectory(id).toString());
         }
         return Startup.HOST + ":" + site.port(0);
     }
@@ -29,10 +34,13 @@ final class KafkaCluster {
     /** Formats and runs one broker. Reflection keeps the server and Scala out of the build. */
     public static void main(String[] arguments) throws ReflectiveOperationException {
         Jvm.haltWithParent();
-        String[] format = {"format", "--config", arguments[0], "--cluster-id", arguments[1], "--ignore-formatted"};
-        Class.forName("kafka.tools.StorageTool")
-                .getMethod("execute", String[].class, PrintStream.class)
-                .invoke(null, format, System.out);
+        // A restart is timed, and must not include the tool.
+        if (!Files.exists(Path.of(arguments[2]))) {
+            String[] format = {"format", "--config", arguments[0], "--cluster-id", arguments[1]};
+            Class.forName("kafka.tools.StorageTool")
+                    .getMethod("execute", String[].class, PrintStream.class)
+                    .invoke(null, format, System.out);
+        }
         Class.forName("kafka.Kafka").getMethod("main", String[].class).invoke(null, (Object)
                 new String[] {arguments[0]});
     }

@@ -1,5 +1,6 @@
 package io.tidemark.jmh.cluster;
 
+import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -26,6 +27,10 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         CATCH_UP,
         /** One to each partition, after a broker has been killed. */
         FAILOVER,
+        /** The same, but the comparison takes only the first sample. */
+        FIRST_FAILOVER,
+        /** One to each partition, after the broker with their only replicas has been killed and started again. */
+        RESTART,
         /** One per second to each partition, while a member joins a group of Kafka's consumers. */
         JOIN
     }
@@ -47,7 +52,7 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         KAFKA_DEFAULTS,
         /** Tidemark, one in flight: a transaction with one record for each partition. */
         TRANSACTION,
-        /** Each record increments a replicated counter and gets its value. Replicas fsync before they acknowledge. */
+        /** Each record is a command with an increment of a counter per 8 B. Replicas fsync before they acknowledge. */
         COUNTER,
         /** Linearizable reads of such a counter. */
         COUNTER_READ;
@@ -80,6 +85,7 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
             case CATCH_UP -> Startup.NODES - 1;
             // Replication of so many small batches would saturate two cores, and hide a pause.
             case JOIN -> 1;
+            case RESTART -> 1;
             default -> Startup.NODES;
         };
     }
@@ -117,7 +123,13 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
 
     byte[] newValue() {
         byte[] value = new byte[valueBytes];
-        new SplittableRandom(1).nextBytes(value);
+        if (option.isCounter()) {
+            for (ByteBuffer increments = ByteBuffer.wrap(value); increments.hasRemaining(); ) {
+                increments.putLong(1);
+            }
+        } else {
+            new SplittableRandom(1).nextBytes(value);
+        }
         return value;
     }
 

@@ -4,6 +4,7 @@ import io.tidemark.jmh.cluster.Load.Option;
 import io.tidemark.jmh.cluster.RunningCluster.Reader;
 import io.tidemark.jmh.cluster.RunningCluster.Sender;
 import io.tidemark.jmh.cluster.RunningCluster.TopicSender;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -66,7 +67,8 @@ final class LoadGenerator {
             case FAN_OUT -> fanOut((TopicSender) sender);
             case CONSUME -> consume((TopicSender) sender);
             case CATCH_UP -> catchUp((TopicSender) sender);
-            case FAILOVER, JOIN -> throw new IllegalArgumentException("the load has no duration: load=" + load);
+            case FAILOVER, FIRST_FAILOVER, RESTART, JOIN ->
+                throw new IllegalArgumentException("the load has no duration: load=" + load);
         };
     }
 
@@ -124,11 +126,23 @@ final class LoadGenerator {
 
     private Map<String, Double> catchUp(TopicSender topic) throws Exception {
         fill(CAUGHT_UP_BYTES);
+        syncFileSystem();
         return measure(() -> {
             topic.addReplica();
             Startup.await("a full ISR", topic::hasFullIsr);
             return rate(sent);
         });
+    }
+
+    /** Leaves neither system anything to write back, whether it flushes in the background or not. */
+    private static void syncFileSystem() throws IOException, InterruptedException {
+        int status = new ProcessBuilder("sync", "-f", System.getProperty("java.io.tmpdir"))
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start()
+                .waitFor();
+        if (status != 0) {
+            throw new IOException("sync failed: status=" + status);
+        }
     }
 
     private void fill(long bytes) throws Exception {

@@ -19,7 +19,7 @@ final class ReplicatedCounter implements RunningCluster.Sender {
     private final Window window = new Window();
 
     private final List<Replicated<byte[], byte[]>> hosts = new ArrayList<>();
-    private final byte[] increment = encode(1);
+    private final byte[] command;
     private final String name;
     private final Admin admin;
     private final boolean isReading;
@@ -32,7 +32,9 @@ final class ReplicatedCounter implements RunningCluster.Sender {
 
         @Override
         public byte[] apply(long offset, long timeMs, byte[] command) {
-            value += ByteBuffer.wrap(command).getLong();
+            for (ByteBuffer increments = ByteBuffer.wrap(command); increments.hasRemaining(); ) {
+                value += increments.getLong();
+            }
             return encode(value);
         }
 
@@ -51,6 +53,7 @@ final class ReplicatedCounter implements RunningCluster.Sender {
     ReplicatedCounter(String name, List<Broker> brokers, Admin admin, Load load) {
         this.name = name;
         this.admin = admin;
+        command = load.newValue();
         isReading = load.option() == Load.Option.COUNTER_READ;
         try (Replicated<byte[], byte[]> first =
                 Replicated.builder(name, brokers.get(0)).start(new Counter())) {
@@ -70,7 +73,7 @@ final class ReplicatedCounter implements RunningCluster.Sender {
         return admin.describeTopic(name + ".commands").partitions().get(0);
     }
 
-    static byte[] encode(long value) {
+    private static byte[] encode(long value) {
         return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
     }
 
@@ -78,7 +81,7 @@ final class ReplicatedCounter implements RunningCluster.Sender {
     public void send() throws InterruptedException {
         window.enter();
         // The final count reveals a failed command.
-        var unused = host.submit(increment).whenComplete((result, failure) -> window.leave());
+        var unused = host.submit(command).whenComplete((result, failure) -> window.leave());
     }
 
     @Override
@@ -87,7 +90,7 @@ final class ReplicatedCounter implements RunningCluster.Sender {
             read().join();
             reads++;
         } else {
-            host.submit(increment).join();
+            host.submit(command).join();
         }
     }
 
@@ -102,7 +105,7 @@ final class ReplicatedCounter implements RunningCluster.Sender {
 
     @Override
     public long finish() {
-        long count = read().join() + reads;
+        long count = read().join() / (command.length / Long.BYTES) + reads;
         host.close();
         hosts.forEach(Replicated::close);
         admin.deleteTopic(name + ".commands");

@@ -4,6 +4,7 @@ import io.tidemark.coordination.fixture.Ports;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,9 @@ import java.util.stream.IntStream;
 
 /** The processes, ports, directories and replica placement of three brokers, the same for Tidemark and Kafka. */
 final class Site {
+    /** The broker that failovers and restarts kill. Kafka's controller runs in broker 0. */
+    static final int KILLED = 1;
+
     private final Path directory;
     /** One port for each broker, one for Kafka's controller, and a Kafka port for each of Tidemark's brokers. */
     private final int firstPort = Ports.findFree(2 * Startup.NODES + 1);
@@ -54,8 +58,11 @@ final class Site {
         start(id, node.main(), node.arguments().toArray(String[]::new));
     }
 
-    /** Returns the replicas of each partition. Broker 0 leads partition 0, so a probe shares it with every load. */
+    /** Returns the replicas of each partition. A probe shares broker 0 with partition 0 of its load. */
     static List<List<Integer>> assignment(Load load, boolean hasOneLeader) {
+        if (load.pace() == Load.Pace.RESTART) {
+            return Collections.nCopies(load.partitions(), List.of(KILLED));
+        }
         return IntStream.range(0, load.partitions())
                 .map(partition -> hasOneLeader ? 0 : partition)
                 .mapToObj(first -> IntStream.range(first, first + load.replicas())

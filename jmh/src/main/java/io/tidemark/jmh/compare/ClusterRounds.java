@@ -60,7 +60,8 @@ final class ClusterRounds implements AutoCloseable {
 
     ClusterRounds(Effort effort, Path target, List<Source.Cluster> all) {
         long loads = all.stream().map(Source.Cluster::load).distinct().count();
-        warmupMaxNs = Math.max(WARMUP_SHARE_MIN.toNanos(), WARMUP_OF_RUN.toNanos() / Math.max(1, loads));
+        long shareNs = Math.max(WARMUP_SHARE_MIN.toNanos(), WARMUP_OF_RUN.toNanos() / Math.max(1, loads));
+        warmupMaxNs = effort == Effort.BRIEF ? shareNs / 2 : shareNs;
         this.effort = effort;
         this.target = target;
     }
@@ -94,10 +95,12 @@ final class ClusterRounds implements AutoCloseable {
     }
 
     private static boolean needsNewCluster(Load load) {
-        return load.pace() == Load.Pace.FAILOVER || load.pace() == Load.Pace.JOIN;
+        return load.pace() == Load.Pace.FAILOVER
+                || load.pace() == Load.Pace.FIRST_FAILOVER
+                || load.pace() == Load.Pace.JOIN;
     }
 
-    /** The round before the first is the warm-up, or the first failover or join. */
+    /** The round before the first is the warm-up, or the first failover or join. A restart needs neither. */
     private void measure(List<Source.Cluster> turns, Samples samples) throws InterruptedException {
         long startNs = System.nanoTime();
         for (int round = -1; effort.needsRound(round, System.nanoTime() - startNs); round++) {
@@ -110,7 +113,7 @@ final class ClusterRounds implements AutoCloseable {
                     } else if (needsNewCluster(source.load())) {
                         Double ms = sample(cluster, source.load(), "first").get("ms");
                         samples.add(source, Map.of(FIRST_FAILOVER, Objects.requireNonNull(ms)));
-                    } else {
+                    } else if (source.load().pace() != Load.Pace.RESTART) {
                         warm(cluster, source.load(), warmupMaxNs);
                         startNs = System.nanoTime();
                     }
@@ -120,7 +123,7 @@ final class ClusterRounds implements AutoCloseable {
                     CloseHelper.close(processes.remove(cluster));
                 }
             }
-            turns.removeIf(samples::hasFailed);
+            turns.removeIf(source -> samples.hasFailed(source) || source.load().pace() == Load.Pace.FIRST_FAILOVER);
             Collections.reverse(turns);
         }
     }
@@ -157,7 +160,7 @@ final class ClusterRounds implements AutoCloseable {
                     case THROUGHPUT -> load.option() == Load.Option.RETENTION ? 8_000 : 2_000;
                     case STEADY, FIXED_RATE, FAN_OUT -> 5_000;
                     case ONE_IN_FLIGHT, END_TO_END, CONSUME -> 1_500;
-                    case CATCH_UP, FAILOVER, JOIN -> 0;
+                    case CATCH_UP, FAILOVER, FIRST_FAILOVER, RESTART, JOIN -> 0;
                 });
     }
 

@@ -14,10 +14,11 @@ import joptsimple.OptionSet;
 /** The command behind {@code jmh/compare}. */
 public final class Compare {
     private static final String USAGE = """
-        Usage: jmh/compare [--quick] [--rows PREFIX,...] [--release COMMIT] [--json FILE] [--page]
+        Usage: jmh/compare [--quick | --brief] [--rows PREFIX,...] [--release COMMIT] [--json FILE] [--page]
                jmh/compare --page FILE...
                jmh/compare --flag ...  runs Tidemark with --add-exports; must come first (default: --no-flag)
           --quick  take one sample of each figure instead of three to five
+          --brief  take two or three samples, and halve the warm-up of each load on a cluster
           --rows   run only the rows whose names start with one of the prefixes
           --release  also run each row on the build of an earlier commit or tag, and print the ratio to it
           --list   print the rows without running them
@@ -49,6 +50,7 @@ public final class Compare {
     static int run(Path root, String... arguments) throws IOException, InterruptedException {
         OptionParser parser = new OptionParser();
         List.of("quick", "list", "page", "help").forEach(parser::accepts);
+        parser.accepts("brief").availableUnless("quick");
         var prefixes = parser.accepts("rows").withRequiredArg().withValuesSeparatedBy(',');
         var json = parser.accepts("json")
                 .withRequiredArg()
@@ -59,6 +61,7 @@ public final class Compare {
         List<Row> rows = Rows.select(options.valuesOf(prefixes));
         List<Row.Heading> all =
                 Rows.select(List.of()).stream().map(Row::heading).toList();
+        Effort effort = effort(options);
         Path page = root.resolve("docs/reference/performance.md");
         if (options.has("help")) {
             System.out.print(USAGE);
@@ -68,7 +71,7 @@ public final class Compare {
                     row.heading().id(), row.heading().section(), row.heading().title()));
         } else if (!options.valuesOf(files).isEmpty()) {
             if (!options.has("page")
-                    || options.has("quick")
+                    || effort != Effort.FULL
                     || options.has(prefixes)
                     || options.has(json)
                     || options.has(release)) {
@@ -84,7 +87,6 @@ public final class Compare {
             Path target = root.resolve("jmh/target");
             List<Row> measured =
                     options.has(release) ? Rows.against(Build.release(target, options.valueOf(release)), rows) : rows;
-            Effort effort = options.has("quick") ? Effort.QUICK : Effort.FULL;
             Report report = Report.start(effort);
             Path file = Path.of(options.valueOf(json));
             if (options.has("page")) {
@@ -103,6 +105,13 @@ public final class Compare {
             return report.rows().stream().anyMatch(Result::failed) ? 1 : 0;
         }
         return 0;
+    }
+
+    private static Effort effort(OptionSet options) {
+        if (options.has("quick")) {
+            return Effort.QUICK;
+        }
+        return options.has("brief") ? Effort.BRIEF : Effort.FULL;
     }
 
     /** Measures one section after another. The sources of a section take turns, and share no samples with another. */

@@ -5,6 +5,7 @@ import java.time.Duration;
 /** How many samples the comparison takes. In a round, each of the sources that take turns yields one sample. */
 enum Effort {
     QUICK(1, 1),
+    BRIEF(2, 3),
     FULL(3, 5);
 
     /** Once the rounds have taken this long, their minimum is enough. */

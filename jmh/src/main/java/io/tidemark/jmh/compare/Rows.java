@@ -33,15 +33,16 @@ final class Rows {
         transactions();
         manyClients();
         recoveringCluster();
-        groupJoin();
         commitLatency();
         stateMachine();
         appends();
+        fsyncedAppends();
         logLatency();
         reads();
         opening();
         recoveryAndCompaction();
         coldStart();
+        groupJoin();
     }
 
     /** Returns the rows whose ids start with one of the prefixes, or all if there is none. */
@@ -104,7 +105,31 @@ final class Rows {
                 null,
                 retained[0],
                 score("Chronicle with fsync", jmh("RetainedAppendBenchmark.chronicleFsync", 4, 3, parameters)));
+        addLimit("append-retention-limit", "bare writes and fsync", jmh("MachineBenchmark.disk", 1, 3));
         add("append-retention-1x1024", "The same, unequal: only Tidemark fsyncs", "ms", Kind.TIME, null, retained);
+    }
+
+    private void fsyncedAppends() {
+        section = "Fsynced appends";
+        fsyncedAppends("durable-1-", "One thread", "FlushBenchmark.oneThread");
+        addLimit("durable-1-limit", "bare write and fsync", jmh("FlushBenchmark.oneThread", 3, 3, "system=bare"));
+        fsyncedAppends("durable-8-", "Eight threads", "FlushBenchmark.eightThreads");
+    }
+
+    private void fsyncedAppends(String prefix, String title, String method) {
+        // With so few calls per second, the JIT compiles late. The peers are native code.
+        Figure own = score(TIDEMARK, jmh(method, 10, 3, "system=tidemark"));
+        for (String peer : List.of("SQLite", "RocksDB")) {
+            String system = peer.toLowerCase(Locale.ROOT);
+            add(
+                    prefix + system,
+                    title,
+                    "appends/s",
+                    Kind.RATE,
+                    1.0,
+                    own,
+                    score(peer, jmh(method, 3, 3, "system=" + system)));
+        }
     }
 
     private void logLatency() {
@@ -197,6 +222,7 @@ final class Rows {
         section = "Replicated throughput";
         add("produce-tcp-100", "100 B, over TCP", "records/s", Kind.RATE, 1.5, tcpPair(burst(100), "rate"));
         add("produce-tcp-1024", "1 KiB, over TCP", "records/s", Kind.RATE, 1.3, tcpPair(burst(1024), "rate"));
+        addLimit("produce-tcp-1024-limit", "bare copies", jmh("MachineBenchmark.copies", 2, 3));
         Load tuned = new Load(Pace.THROUGHPUT, 100, 3, Option.KAFKA_CLIENT);
         String title = "Kafka's producer, tuned, 100 B";
         add("kafka-produce-100", title, "records/s", Kind.RATE, null, tcpPair(tuned, "rate"));
@@ -217,6 +243,7 @@ final class Rows {
                 0.5,
                 cluster(TIDEMARK, ClusterType.TIDEMARK_TLS, burst(1024), "rate"),
                 cluster("plaintext", ClusterType.TIDEMARK_TCP, burst(1024), "rate"));
+        addLimit("tls-1024-limit", "bare cipher and copies", jmh("MachineBenchmark.encryptedCopies", 3, 3));
     }
 
     private void consuming() {
@@ -246,9 +273,21 @@ final class Rows {
         section = "Catch-up and failover";
         Load catchUp = new Load(Pace.CATCH_UP, 1024, 1, Option.NONE);
         add("catch-up", "A new replica copies 512 MiB", "records/s", Kind.RATE, 1.5, tcpPair(catchUp, "rate"));
+        // This leaves a cold broker and a large topic, so it is the last load of the warm clusters.
+        Load restart = new Load(Pace.RESTART, 100, 1000, Option.NONE);
+        add("restart", "Restart with 1,000 partitions", "ms", Kind.TIME, 1.0, tcpPair(restart, "ms"));
         Load failover = new Load(Pace.FAILOVER, 100, 1000, Option.NONE);
         failovers("ZooKeeper", ClusterType.TIDEMARK_TCP, failover);
         failovers("etcd", ClusterType.TIDEMARK_ETCD, failover);
+        Load first = new Load(Pace.FIRST_FAILOVER, 100, 1000, Option.NONE);
+        add(
+                "failover-postgresql-first",
+                "First failover, PostgreSQL",
+                "ms",
+                Kind.TIME,
+                null,
+                cluster(TIDEMARK, ClusterType.TIDEMARK_POSTGRESQL, first, ClusterRounds.FIRST_FAILOVER),
+                cluster("Kafka", ClusterType.KAFKA, failover, ClusterRounds.FIRST_FAILOVER));
     }
 
     private void failovers(String store, ClusterType type, Load load) {
@@ -326,7 +365,9 @@ final class Rows {
     private void stateMachine() {
         section = "A replicated counter";
         Load full = new Load(Pace.THROUGHPUT, Long.BYTES, 1, Option.COUNTER);
-        add("counter-rate", "Commands at full load", "commands/s", Kind.RATE, 1.0, jraftPair(full, "rate"));
+        add("counter-rate", "Full load, one increment each", "commands/s", Kind.RATE, 1.0, jraftPair(full, "rate"));
+        Load tens = new Load(Pace.THROUGHPUT, 10 * Long.BYTES, 1, Option.COUNTER);
+        add("counter-rate-10", "Full load, ten increments each", "commands/s", Kind.RATE, 1.0, jraftPair(tens, "rate"));
         Load single = new Load(Pace.ONE_IN_FLIGHT, Long.BYTES, 1, Option.COUNTER);
         add("counter-submit", "One command in flight, p50", "µs", Kind.TIME, 1.0, jraftPair(single, "p50"));
         Load read = new Load(Pace.ONE_IN_FLIGHT, Long.BYTES, 1, Option.COUNTER_READ);
@@ -367,6 +408,20 @@ final class Rows {
 
     private void add(String id, String title, String unit, Kind kind, @Nullable Double target, Figure... figures) {
         rows.add(new Row(new Heading(id, section, title, unit, kind, target), List.of(figures)));
+    }
+
+    /** Compares Tidemark's figure of the previous row with what the machine allows. */
+    private void addLimit(String id, String label, Source limit) {
+        Row previous = rows.get(rows.size() - 1);
+        Heading of = previous.heading();
+        add(
+                id,
+                "The same, and the machine's limit",
+                of.unit(),
+                of.kind(),
+                null,
+                previous.figures().get(0),
+                score(label, limit));
     }
 
     /** Pairs the methods of a benchmark that are named after Tidemark and the peer. */
