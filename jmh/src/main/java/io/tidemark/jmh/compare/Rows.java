@@ -222,7 +222,7 @@ final class Rows {
         section = "Replicated throughput";
         add("produce-tcp-100", "100 B, over TCP", "records/s", Kind.RATE, 1.5, tcpPair(burst(100), "rate"));
         add("produce-tcp-1024", "1 KiB, over TCP", "records/s", Kind.RATE, 1.3, tcpPair(burst(1024), "rate"));
-        addLimit("produce-tcp-1024-limit", "bare copies", jmh("MachineBenchmark.copies", 2, 3));
+        addLimit("produce-tcp-1024-limit", "bare copies", jmh("MachineBenchmark.copies", 6, 3));
         Load tuned = new Load(Pace.THROUGHPUT, 100, 3, Option.KAFKA_CLIENT);
         String title = "Kafka's producer, tuned, 100 B";
         add("kafka-produce-100", title, "records/s", Kind.RATE, null, tcpPair(tuned, "rate"));
@@ -243,7 +243,7 @@ final class Rows {
                 0.5,
                 cluster(TIDEMARK, ClusterType.TIDEMARK_TLS, burst(1024), "rate"),
                 cluster("plaintext", ClusterType.TIDEMARK_TCP, burst(1024), "rate"));
-        addLimit("tls-1024-limit", "bare cipher and copies", jmh("MachineBenchmark.encryptedCopies", 3, 3));
+        addLimit("tls-1024-limit", "bare cipher and copies", jmh("MachineBenchmark.encryptedCopies", 6, 3));
     }
 
     private void consuming() {
