@@ -7,7 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.ForwardingFileHandle;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
@@ -23,6 +27,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -171,6 +176,36 @@ class BackgroundFlushTest {
         assertEquals(1, disk.failures());
         disk.writeDurableImage(root.resolve("data"), root.resolve("image"));
         assertTrue(Files.exists(root.resolve("image/orders-0").resolve(LogFile.SEGMENT.nameAt(4))));
+    }
+
+    @Test
+    void shouldCloseTheFileOfARecoveredLogAfterItsFlush() {
+        final LogStore killed = open("data", disk, FLUSH_BYTES);
+        append(killed.openLog(ORDERS, TOPIC, LARGE), 20);
+        killed.abandon();
+        final AtomicInteger openFiles = new AtomicInteger();
+        final FileSystem counting = new ForwardingFileSystem(disk) {
+            @Override
+            public FileHandle open(Path path, OpenMode mode) throws IOException {
+                final FileHandle file = super.open(path, mode);
+                openFiles.incrementAndGet();
+                return new ForwardingFileHandle(file) {
+                    @Override
+                    public void close() throws IOException {
+                        openFiles.decrementAndGet();
+                        super.close();
+                    }
+                };
+            }
+        };
+
+        try (LogStore store = open("data", counting, FLUSH_BYTES)) {
+            final Log log = store.openLog(ORDERS, TOPIC, LARGE);
+            final int before = openFiles.get();
+            maintainForASecond(store);
+            assertEquals(20, log.flushedOffset());
+            assertEquals(before, openFiles.get());
+        }
     }
 
     @Test

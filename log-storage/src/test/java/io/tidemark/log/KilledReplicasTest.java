@@ -133,6 +133,15 @@ class KilledReplicasTest {
     }
 
     @Test
+    void shouldNotCreateARemovedLogAgainAtTheClose() throws IOException {
+        recoverAll();
+        disk.rename(root.resolve("data/t-3"), root.resolve("moved"));
+        store.close();
+
+        assertFalse(Files.exists(root.resolve("data/t-3")));
+    }
+
+    @Test
     void shouldStartEmptyAfterADeletionOrWithAnotherTopicId() {
         recoverAll();
         assertTrue(store.delete(new TopicPartition("t", 3), TOPIC));

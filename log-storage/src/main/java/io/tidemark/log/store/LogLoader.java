@@ -125,7 +125,13 @@ public final class LogLoader {
         return kept.containsKey(partition);
     }
 
+    /** Discards the kept replicas whose directories were removed, and returns the others. */
     public List<Kept> kept() {
+        for (final Kept known : kept.values()) {
+            if (!fileSystem.isDirectory(directories.directoryOf(known.partition()))) {
+                discard(known.partition(), known.topicId());
+            }
+        }
         return List.copyOf(kept.values());
     }
 

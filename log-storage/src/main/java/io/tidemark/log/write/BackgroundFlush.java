@@ -206,6 +206,11 @@ public final class BackgroundFlush {
                 segment.seal();
             }
             flushPoint.indexes().advance(segments.view().active());
+            if (active.writer() == null
+                    && flushPoint.flushedOffset() >= segments.view().endOffset()) {
+                // A recovered log has no writer whose parking would close the file.
+                segments.view().active().closeIfIdle();
+            }
             return isRolled;
         }
     }
