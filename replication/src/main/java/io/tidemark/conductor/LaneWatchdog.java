@@ -34,10 +34,13 @@ final class LaneWatchdog {
         upkeep = Watchdog.of(disk, disk::cycles, calls, () -> true, Math.max(timeoutNs, UPKEEP_TIMEOUT_MIN_NS));
         ToLongFunction<Thread> loaderCalls = calls::of;
         for (LaneAgent lane : lanes) {
-            threads.add(Watchdog.of(lane, lane.proxy()::moves, calls, lane.proxy()::ping, timeoutNs));
+
             SyncAgent sync = lane.sync();
             // Retries make disk calls for as long as there is no file descriptor.
             DiskProgress syncCalls = agent -> sync.isRetrying() ? 0 : calls.of(agent);
+            // At a change of the role, the lane waits for a truncation that the sync agent is running.
+            DiskProgress laneCalls = agent -> calls.of(agent) + syncCalls.of(sync);
+            threads.add(Watchdog.of(lane, lane.proxy()::moves, laneCalls, lane.proxy()::ping, timeoutNs));
             fsyncs.add(Watchdog.of(sync, sync::replies, syncCalls, () -> true, timeoutNs));
             loads.add(new Watchdog(() -> lane.loadProgress(loaderCalls), () -> true, timeoutNs));
         }

@@ -76,7 +76,8 @@ class LaneSlowDiskTest extends LaneFixture {
             cluster.states.put(pid, cluster.state(pid).withUncleanLeader(follower.self()));
             follower.apply(pid, cluster.state(pid));
         });
-        follower.agent().sync().doWork();
+        assertEquals(1, follower.agent().sync().doWork());
+        assertEquals(0, follower.agent().sync().doWork());
         LaneClient producer = connect(2);
         partitions.forEach(pid -> producer.produce(pid, -1, ALL, "led"));
         cluster.run();

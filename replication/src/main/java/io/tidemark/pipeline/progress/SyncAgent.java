@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * commits.
  *
  * <p>A request for a partition with a {@link Truncation} runs that instead. One reply of a new leader can cause
- * hundreds, so they take turns with the fsyncs for which acknowledgements wait.
+ * hundreds, so they take turns with the fsyncs for which acknowledgements wait. Each starts only after the lane
+ * has handled the reply to the previous one, so a lane that changes many roles waits for at most one.
  *
  * <p>Every {@link #offer} is completed by one event in the lane's ring. The agent pauses while the ring is full.
  *
@@ -50,10 +51,15 @@ public final class SyncAgent implements Agent {
 
     private final AtomicLong requests = new AtomicLong();
     private final AtomicLong replies = new AtomicLong();
+    private final AtomicLong handledReplies = new AtomicLong();
     private volatile Runnable wakeUp = () -> {};
     private @Nullable LanePartition unfinished;
     private volatile @Nullable LanePartition completed;
     private volatile boolean isRetrying;
+    private volatile boolean isWaitingForLane;
+    /** The number of the reply to the last truncation. */
+    private volatile long truncationReply;
+
     private @Nullable Throwable failure;
 
     public SyncAgent(String name, LaneProxy lane, NanoClock clock) {
@@ -87,9 +93,9 @@ public final class SyncAgent implements Agent {
         return replies.get();
     }
 
-    /** Returns whether a request is in flight, unless the agent itself waits for room in the lane's ring. */
+    /** Returns whether a request is in flight, unless the agent itself waits for the lane. */
     public boolean isAwaited() {
-        return requests.get() != replies.get() && completed == null;
+        return requests.get() != replies.get() && completed == null && !isWaitingForLane;
     }
 
     /** Returns whether a request waits for a file descriptor. */
@@ -99,6 +105,12 @@ public final class SyncAgent implements Agent {
 
     public LatencyRecorder latency() {
         return latency;
+    }
+
+    void onReplyHandled() {
+        if (handledReplies.incrementAndGet() == truncationReply) {
+            wake();
+        }
     }
 
     void wake() {
@@ -134,7 +146,8 @@ public final class SyncAgent implements Agent {
             work += next.append.truncation() == null ? 1 : 0;
             fsync(next);
         }
-        if (publishResult() && !truncating.isEmpty()) {
+        isWaitingForLane = handledReplies.get() < truncationReply;
+        if (publishResult() && !truncating.isEmpty() && !isWaitingForLane) {
             truncate(truncating.remove());
             publishResult();
             work++;
@@ -147,6 +160,7 @@ public final class SyncAgent implements Agent {
         Truncation truncation = partition.append.truncation();
         if (truncation != null) {
             truncation.run();
+            truncationReply = replies.get() + 1;
         }
         completed = partition;
     }
@@ -154,6 +168,7 @@ public final class SyncAgent implements Agent {
     private void fsync(LanePartition partition) {
         unfinished = partition;
         failure = null;
+        isWaitingForLane = false;
         if (partition.append.truncation() != null) {
             truncating.add(partition);
             unfinished = null;

@@ -19,6 +19,10 @@ public final class SyncRequests {
         waiting.addLast(partition);
     }
 
+    void onReply() {
+        agent.onReplyHandled();
+    }
+
     void send() {
         boolean sent = false;
         while (!waiting.isEmpty() && agent.offer(waiting.getFirst())) {
