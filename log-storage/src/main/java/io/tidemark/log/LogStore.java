@@ -57,7 +57,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
-import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -486,9 +485,12 @@ public final class LogStore implements AutoCloseable {
         final List<TopicPartition> unclean = new ArrayList<>(existing());
         unclean.removeIf(partition ->
                 isOpen(partition) || loader.isRecovered(partition) || !storeMetadata.needsRecovery(partition));
-        final BiFunction<TopicPartition, UUID, StoreRecovery.Outcome> recovery =
-                (tp, id) -> withClosedLog(tp, () -> recover(tp, id, config));
-        return new StoreRecovery(this::topicIdOf, recovery, listener, unclean.size()).run(unclean, executor);
+        return new StoreRecovery(
+                        this::topicIdOf,
+                        (tp, id) -> withClosedLog(tp, () -> recover(tp, id, config)),
+                        listener,
+                        unclean.size())
+                .run(unclean, executor);
     }
 
     private StoreRecovery.Outcome recover(TopicPartition tp, UUID topicId, LogConfig config) throws IOException {

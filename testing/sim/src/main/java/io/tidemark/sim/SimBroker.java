@@ -177,23 +177,11 @@ final class SimBroker {
         }
 
         private void startLane(LaneAgent agent) {
-            if (world.parameters().fsynced()) {
-                startSync(agent);
-            } else {
-                // Only a truncation needs it, and an idle agent would slow the simulation.
-                agent.sync().wakeUp(() -> startSync(agent));
-            }
+            SimFlushes.startSync(this, agent.sync(), () -> parkCurrent(MAINTENANCE_PARK_NS), syncAgents::add);
             LaneIdle idle = new LaneIdle(agent);
             SimAgent lane = add(agent, () -> idle.idle(0));
             laneAgents.add(lane);
             lane.start();
-        }
-
-        private void startSync(LaneAgent agent) {
-            SimAgent sync = add(agent.sync(), () -> parkCurrent(MAINTENANCE_PARK_NS));
-            agent.sync().wakeUp(sync::wake);
-            syncAgents.add(sync);
-            sync.start();
         }
 
         Oracle oracle() {

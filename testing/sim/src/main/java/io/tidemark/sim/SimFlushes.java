@@ -3,14 +3,31 @@ package io.tidemark.sim;
 import io.tidemark.broker.internal.FlushAgent;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
+import io.tidemark.pipeline.progress.SyncAgent;
 import java.util.Optional;
+import java.util.function.Consumer;
 
-/** Flushes logs by size, on an agent of their own, in the seeds with unusual sizes. */
+/** Starts a broker's agents for fsyncs. The seeds with unusual sizes flush logs by size, on an agent of their own. */
 final class SimFlushes {
     private SimFlushes() {}
 
     static long flushBytes(Parameters parameters) {
         return parameters.sizes().equals(Sizes.USUAL) ? LogConfig.UNLIMITED : parameters.segmentBytes() / 8;
+    }
+
+    /** Without FSYNCED topics, a lane's sync agent starts at its first request, because idling slows the simulation. */
+    static void startSync(SimProcess process, SyncAgent sync, Runnable park, Consumer<SimProcess.SimAgent> started) {
+        Runnable start = () -> {
+            SimProcess.SimAgent agent = process.add(sync, park);
+            sync.wakeUp(agent::wake);
+            started.accept(agent);
+            agent.start();
+        };
+        if (process.world.parameters().fsynced()) {
+            start.run();
+        } else {
+            sync.wakeUp(start);
+        }
     }
 
     /** Returns the agent, or empty if maintenance runs the fsyncs in this seed. */

@@ -61,7 +61,9 @@ class RollingBackupTest {
     @AfterEach
     void stop() {
         jobs.forEach(ChildProcess::kill);
-        brokers.values().forEach(broker -> broker.thenAccept(Broker::abort));
+        brokers.values().forEach(broker -> {
+            var unused = broker.thenAccept(Broker::abort);
+        });
     }
 
     @Test
