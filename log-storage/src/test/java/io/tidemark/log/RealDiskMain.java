@@ -134,7 +134,9 @@ final class RealDiskMain {
                 append(log);
             }
             try {
-                append(rejected);
+                while (rejected.sizeBytes() < large.segmentBytes()) {
+                    append(rejected);
+                }
                 throw new IllegalStateException("the file was not limited");
             } catch (final StorageException e) {
                 System.out.println("rejected at offset=" + rejected.logEndOffset() + ": " + e);
