@@ -103,7 +103,7 @@ class SegmentGrowthTest {
                     TestBatches.append(log, 0, "v");
                     store.maintain();
                     assertTrue(fileBytes(0) < log.sizeBytes());
-                    assertEquals(MIB, fileBytes(10));
+                    assertEquals(isStandalone ? MIB : MIB / 4, fileBytes(10));
                 }
             } finally {
                 store.abandon();
