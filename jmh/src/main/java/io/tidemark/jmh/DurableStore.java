@@ -13,6 +13,7 @@ import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 import org.agrona.CloseHelper;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
@@ -81,11 +82,16 @@ public class DurableStore {
                 "jdbc:sqlite:" + path + "?journal_mode=WAL&synchronous=FULL&jdbc.get_generated_keys=false"));
         closeLater(connection.createStatement()).execute("CREATE TABLE records (id INTEGER PRIMARY KEY, value BLOB)");
         PreparedStatement insert = closeLater(connection.prepareStatement("INSERT INTO records (value) VALUES (?)"));
+        // SQLite has one writer at a time, and further connections would sleep while they wait for it. The lock is
+        // fair, because JMH adds up the threads' rates, and would time only the last append of a thread that starved.
+        ReentrantLock writer = new ReentrantLock(true);
         return value -> {
-            // SQLite has one writer at a time, and further connections would sleep while they wait for it.
-            synchronized (insert) {
+            writer.lock();
+            try {
                 insert.setBytes(1, value);
                 insert.executeUpdate();
+            } finally {
+                writer.unlock();
             }
         };
     }
