@@ -111,7 +111,10 @@ final class StrayLogReconciler {
                         }
                         PartitionState state = MetadataJson.decodePartition(
                                 entry.get().key().path(), entry.get().value());
-                        if (!state.isReplica(brokerId) && !roles.has(name, topicId)) {
+                        if (state.isReplica(brokerId)) {
+                            // The states of a deleted topic are removed after its tombstone is written.
+                            deleteIfMarked(name, topicId, () -> {});
+                        } else if (!roles.has(name, topicId)) {
                             deleteMoved(name, topicId, state.leaderEpoch());
                         }
                     } catch (MetadataFormatException unreadable) {
@@ -135,23 +138,26 @@ final class StrayLogReconciler {
     }
 
     private void checkByTombstone(TopicPartition name, UUID topicId) {
+        deleteIfMarked(name, topicId, () -> quarantine(name, topicId));
+    }
+
+    private void deleteIfMarked(TopicPartition name, UUID topicId, Runnable withoutTombstone) {
         calls.then(
                 coordination.get(MetadataKeys.tombstone(topicId), ReadMode.LINEARIZABLE),
                 tombstone -> {
-                    if (roles.has(name, topicId)) {
-                        return;
+                    if (!roles.has(name, topicId)) {
+                        tombstone.ifPresentOrElse(found -> delete(name, topicId), withoutTombstone);
                     }
-                    if (tombstone.isPresent()) {
-                        delete(name, topicId);
-                    } else {
-                        calls.then(
-                                directories.quarantine(name, topicId),
-                                wasThere -> {
-                                    if (wasThere) {
-                                        events.strayQuarantined(name, topicId);
-                                    }
-                                },
-                                events::attemptFailed);
+                },
+                events::attemptFailed);
+    }
+
+    private void quarantine(TopicPartition name, UUID topicId) {
+        calls.then(
+                directories.quarantine(name, topicId),
+                wasThere -> {
+                    if (wasThere) {
+                        events.strayQuarantined(name, topicId);
                     }
                 },
                 events::attemptFailed);
