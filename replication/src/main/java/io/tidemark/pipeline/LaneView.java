@@ -145,6 +145,14 @@ public final class LaneView {
         return lane == null ? null : lane.partitions().get(topicIdHigh, topicIdLow, number);
     }
 
+    /** The lane does not use the high watermark during a truncation, and moves it into the log at the end. */
+    private static long highWatermark(LanePartition partition) {
+        long known = partition.progress.highWatermark();
+        return partition.followed.isTruncating()
+                ? Math.max(partition.log.logStartOffset(), Math.min(known, partition.log.logEndOffset()))
+                : known;
+    }
+
     private static ReplicaView view(LanePartition partition) {
         PartitionLeader leader = partition.progress.leader();
         PartitionState state = leader == null ? partition.progress.state() : leader.state();
@@ -156,7 +164,7 @@ public final class LaneView {
                 state == null ? -1 : state.partitionEpoch(),
                 leader == null ? -1 : leader.epochStartOffset(),
                 partition.append.self().incarnation(),
-                partition.progress.highWatermark(),
+                highWatermark(partition),
                 partition.log.logStartOffset(),
                 partition.log.logEndOffset(),
                 partition.append.hasFailed(),
