@@ -9,20 +9,22 @@ import io.tidemark.log.segment.SegmentDirectory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An index that cannot grow does not interrupt the append whose batch is stored already. */
 class FullHeapIndexTest {
-    @Test
-    void shouldLeaveOutEntriesWhileTheHeapIsFull(@TempDir Path root) throws Exception {
-        try (ForkedJvm jvm = ForkedJvm.start(root, Main.class, List.of(root.toString()))) {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 129})
+    void shouldLeaveOutEntriesWhileTheHeapIsFull(int entry, @TempDir Path root) throws Exception {
+        try (ForkedJvm jvm = ForkedJvm.start(root, Main.class, List.of(root.toString(), Integer.toString(entry)))) {
             final String output = jvm.awaitSuccess();
-            assertTrue(output.contains("offsets=129, times=129"), output);
+            assertTrue(output.matches("(?s).*offsets=(129|130), times=\\1.*"), output);
         }
     }
 
-    /** Adds the entry that needs the first page while the heap is full, and the next one after that. */
+    /** Adds one entry while the heap is full. Entry 1 runs code for the first time, and 129 needs the first page. */
     static final class Main {
         private static final int BATCH_BYTES = 10_000;
         private static final int SMALL_ENTRIES = 128;
@@ -34,8 +36,10 @@ class FullHeapIndexTest {
             final MappingCache cache = new MappingCache(1, 1 << 20, false);
             final IndexBuilder builder = new IndexBuilder(
                     new SegmentDirectory(new SystemFileSystem(), Path.of(arguments[0]), cache, 1 << 20, 4096), 0);
+            // As in a log that has been read.
+            System.out.println("entries at the start: " + builder.index().entryCount());
             for (int offset = 0; offset <= SMALL_ENTRIES + 2; offset++) {
-                if (offset == SMALL_ENTRIES + 1) {
+                if (offset == Integer.parseInt(arguments[1])) {
                     fillHeap();
                 }
                 builder.add(offset, offset * BATCH_BYTES, BATCH_BYTES, offset);

@@ -9,6 +9,7 @@ import io.tidemark.coordination.Key;
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.append.OutdatedReplicaException;
@@ -238,9 +239,10 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
             return;
         }
         LOG.error(
-                "Broker {} took its replica of {} offline: the log failed and will be reopened; check the disk",
+                "Broker {} took its replica of {} offline: the log failed and will be reopened; {}",
                 brokerId,
                 partition,
+                Runner.isOutOfMemory(cause) ? "check the memory of this JVM" : "check the disk",
                 cause);
     }
 

@@ -87,7 +87,7 @@ final class RoleDriver {
 
     /** Why a replica is offline. */
     enum Fault {
-        /** The log could not be opened or read, but has all its records. */
+        /** The log could not be opened or read, or ran out of memory, but has all its records. */
         UNAVAILABLE,
         /** The log is corrupt and was not opened. It is complete again if an operator restores its files. */
         REJECTED,
@@ -344,7 +344,7 @@ final class RoleDriver {
             slot.isCorrupt = isCorruption(cause);
             slot.staysOffline = cause instanceof InvariantException;
             boolean mayLackRecords = slot.isCorrupt
-                    || slot.handle.log().isFailed()
+                    || slot.handle.log().mayHaveLostRecords()
                     || (cause instanceof InvariantException violation && violation.mayLackRecords());
             slot.fault = mayLackRecords ? Fault.LOST : Fault.UNAVAILABLE;
             slot.needsEpoch = !slot.staysOffline;

@@ -1,8 +1,5 @@
 package io.tidemark.log.segment;
 
-import java.lang.invoke.ConstantBootstraps;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,12 +16,11 @@ public final class OffsetIndex {
     public static final long NO_ENTRY = -1;
 
     private static final int GUESS_RADIUS = 4;
-    private static final VarHandle COUNT = ConstantBootstraps.fieldVarHandle(
-            MethodHandles.lookup(), "count", VarHandle.class, OffsetIndex.class, int.class);
 
     private final int entriesMax;
     private final IndexEntries entries;
-    private int count;
+    /** Publishes the entries below it. A VarHandle would allocate at its first use, in the middle of an append. */
+    private volatile int count;
 
     public OffsetIndex(int bytesMax, IndexMemory memory) {
         entriesMax = bytesMax / ENTRY_BYTES;
@@ -44,8 +40,7 @@ public final class OffsetIndex {
     }
 
     public int entryCount() {
-        // Acquire: pairs with the release in append, so that the entries below the count are seen.
-        return (int) COUNT.getAcquire(this);
+        return count;
     }
 
     /** Adds an entry at the end. Owned by the thread that appends to the segment. */
@@ -55,8 +50,7 @@ public final class OffsetIndex {
             throw new IllegalStateException("offset index is full: entries=" + at + "; roll the segment");
         }
         entries.add(at, ((long) relativeOffset << 32) | position);
-        // Release: pairs with the acquire in entryCount; the entry is visible before the count.
-        COUNT.setRelease(this, at + 1);
+        count = at + 1;
     }
 
     /**

@@ -21,8 +21,7 @@ public final class TimeIndex {
     public static final long NO_ENTRY = -1;
 
     private static final int SLOTS = 2;
-    private static final VarHandle COUNT = ConstantBootstraps.fieldVarHandle(
-            MethodHandles.lookup(), "count", VarHandle.class, TimeIndex.class, int.class);
+
     private static final VarHandle MAX_TIMESTAMP = ConstantBootstraps.fieldVarHandle(
             MethodHandles.lookup(), "maxTimestamp", VarHandle.class, TimeIndex.class, long.class);
 
@@ -30,7 +29,9 @@ public final class TimeIndex {
     /** Alternating timestamps and offsets. */
     private final IndexEntries entries;
 
-    private int count;
+    /** Publishes the entries below it. A VarHandle would allocate at its first use, in the middle of an append. */
+    private volatile int count;
+
     private long maxTimestamp = BatchDescriptor.NO_TIMESTAMP;
     private long offsetOfMax;
 
@@ -69,8 +70,7 @@ public final class TimeIndex {
         }
         entries.add(at * SLOTS, maxTimestamp);
         entries.add(at * SLOTS + 1, offsetOfMax);
-        // Release: pairs with the acquire in entryCount; the entry is visible before the count.
-        COUNT.setRelease(this, at + 1);
+        count = at + 1;
     }
 
     /** Whether the segment should be rolled: one more entry would pass the maximum size of the file. */
@@ -79,8 +79,7 @@ public final class TimeIndex {
     }
 
     public int entryCount() {
-        // Acquire: pairs with the release in finish, so that the entries below the count are seen.
-        return (int) COUNT.getAcquire(this);
+        return count;
     }
 
     /**

@@ -2,6 +2,7 @@ package io.tidemark.log.state;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.thread.Runner;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +20,9 @@ public final class LogStatus {
     private final Object flushLock = new Object();
     private final LogSignal signal = new LogSignal();
     private final MaintenanceFlag changed = new MaintenanceFlag();
-    /** Whether the store knows of the failure. */
+    /** Whether any failure had another cause than a lack of memory. An fsync in flight can fail after the first. */
+    private volatile boolean hasDiskFailure;
+    /** Whether the store knows that the log may have lost records. */
     private volatile boolean isFailureRecorded;
     /** Whether the log failed in the background, and no call has thrown for that yet. */
     private volatile boolean isFailureUnreported;
@@ -67,6 +70,9 @@ public final class LogStatus {
     public StorageException fail(String what, @Nullable Throwable cause) {
         final StorageException error;
         try {
+            if (cause == null || !Runner.isOutOfMemory(cause)) {
+                hasDiskFailure = true;
+            }
             final String text = what + ": log=" + context.partition() + ", directory="
                     + context.files().directory()
                     + "; the log now rejects writes: check the disk, then close and open it again";
@@ -105,12 +111,23 @@ public final class LogStatus {
         }
     }
 
-    /** Reports a failure to the store. If that runs out of memory, the next call that sees it retries. */
+    /**
+     * Whether the log has failed in a way that can lose records. A lack of memory only interrupts a step, and leaves a
+     * replica's files as the kill of its process would.
+     */
+    public boolean mayHaveLostRecords() {
+        final Throwable first = failure;
+        return first != null && (hasDiskFailure || !context.isReplica() || !Runner.isOutOfMemory(first));
+    }
+
+    /** Reports a possible loss to the store. If that runs out of memory, the next call that sees it retries. */
     public void recordFailure() {
         if (failure != null && !isFailureRecorded) {
             changed.set();
-            context.callbacks().failed(context.partition());
-            isFailureRecorded = true;
+            if (mayHaveLostRecords()) {
+                context.callbacks().failed(context.partition());
+                isFailureRecorded = true;
+            }
         }
     }
 

@@ -68,6 +68,8 @@ public final class StoreMetadata {
     private final Map<TopicPartition, LastStop> closedInRun = new HashMap<>();
     /** Bytes of logs that were closed, by the names of their directories. */
     private final Map<String, Long> closedSizes = new HashMap<>();
+    /** Replicas that were closed without a flush and still count as complete. Any of them makes a shutdown unclean. */
+    private final Set<TopicPartition> unflushed = new HashSet<>();
 
     private StorageIdentity identity;
     /** Written under the monitor. */
@@ -537,6 +539,7 @@ public final class StoreMetadata {
         orphaned.remove(partition);
         opened.remove(partition);
         closedInRun.remove(partition);
+        unflushed.remove(partition);
         closedSizes.remove(partition.toString());
     }
 
@@ -545,13 +548,16 @@ public final class StoreMetadata {
         corrupt.remove(log.partition());
         orphaned.remove(log.partition());
         closedInRun.remove(log.partition());
+        unflushed.remove(log.partition());
         closedSizes.remove(log.partition().toString());
         offsets.updateRecoveryPoint(log);
     }
 
     synchronized void logClosed(OpenLog log) {
         if (log.isFailed()) {
-            if (isBrokers() && log.owners().status().isFailureRecorded()) {
+            if (!log.owners().status().mayHaveLostRecords()) {
+                unflushed.add(log.partition());
+            } else if (isBrokers() && log.owners().status().isFailureRecorded()) {
                 // The clean shutdown marker then lists this log as unrecovered, and still covers the others.
                 opened.remove(log.partition());
             } else {
@@ -653,7 +659,7 @@ public final class StoreMetadata {
         offsets.endRun(withOrphaned(existing));
         checkpointClock(CLOSE_CHECKPOINT_MS);
         write(StoreFeatures.withoutUnusedArchives(directories, existing, state));
-        if (!isUnclean) {
+        if (!isUnclean && unflushed.isEmpty()) {
             final Set<String> unrecovered = new HashSet<>();
             final Map<String, Long> sizes = new HashMap<>();
             for (final TopicPartition partition : existing) {
