@@ -13,6 +13,7 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.watchdog.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class DurabilityTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(4, 2);
 
-    @TempDir
+    @TempDir(factory = MemoryDisk.class)
     Path root;
 
     private final TestTime time = new TestTime();

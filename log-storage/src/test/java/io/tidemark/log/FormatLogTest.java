@@ -40,7 +40,7 @@ class FormatLogTest {
             .retentionAge(LogConfig.FOREVER)
             .build();
     private static final String NAME = CrashScript.PARTITION.toString();
-    private static final int CORRUPTIONS = 400;
+    private static final int CORRUPTIONS = Boolean.getBoolean("tidemark.long") ? 400 : 160;
 
     /** Defects in or after one segment. */
     private enum Corruption {

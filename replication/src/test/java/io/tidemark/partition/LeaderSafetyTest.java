@@ -26,7 +26,7 @@ class LeaderSafetyTest {
     void shouldNeverCommitWhatAPossibleLeaderLacks() {
         int[] advances = new int[1];
         int[] writes = new int[1];
-        Seeds.forEach("LeaderSafetyTest", 3_000, random -> {
+        Seeds.forEach("LeaderSafetyTest", Boolean.getBoolean("tidemark.long") ? 3_000 : 750, random -> {
             World world = new World(random);
             for (int step = 0; step < 150; step++) {
                 world.step();

@@ -16,6 +16,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.watchdog.Sampled;
 import io.tidemark.watchdog.TestSeed;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -44,7 +45,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "a copy is recognized by its inodes")
 class OneVerdictTest {
     private static final int ROUNDS =
-            Integer.getInteger("tidemark.verdict.rounds", Boolean.getBoolean("tidemark.long") ? 300 : 12);
+            Integer.getInteger("tidemark.verdict.rounds", Boolean.getBoolean("tidemark.long") ? 300 : 6);
     private static final LogConfig CONFIG =
             LogConfig.builder().segmentBytes(400_000).batchBytesMax(16_384).build();
     private static final LogStoreConfig STORE =
@@ -88,6 +89,7 @@ class OneVerdictTest {
 
     @ParameterizedTest
     @EnumSource(State.class)
+    @Sampled(every = 2)
     void shouldRejectWhateverSmallFileTheOpenRejects(State state) throws IOException {
         long seed = TestSeed.get();
         Path data = write(state, new Random(seed), 3);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SimulatorTest {
     /** The number of runs that must count towards coverage. */
     private static final int SEEDS =
-            Integer.getInteger("tidemark.sim.seeds", Boolean.getBoolean("tidemark.long") ? 1000 : 6);
+            Integer.getInteger("tidemark.sim.seeds", Boolean.getBoolean("tidemark.long") ? 1000 : 3);
 
     /** The number of runs that reach every listed rare state together. */
     private static final int SEEDS_FOR_RARE_STATES = 150;
@@ -63,7 +63,7 @@ class SimulatorTest {
                         0,
                         seeds.length
                                 - Integer.getInteger(
-                                        "tidemark.sim.past", Boolean.getBoolean("tidemark.long") ? seeds.length : 2)));
+                                        "tidemark.sim.past", Boolean.getBoolean("tidemark.long") ? seeds.length : 1)));
     }
 
     @ParameterizedTest

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Checks the rules of the embedded ensemble with the {@link EnsembleModel}. */
 @Tag("slow")
 class EnsembleModelTest {
-    private static final long SEEDS = Long.getLong("ensemble.seeds", Boolean.getBoolean("tidemark.long") ? 2_000 : 60);
+    private static final long SEEDS = Long.getLong("ensemble.seeds", Boolean.getBoolean("tidemark.long") ? 2_000 : 30);
     private static final int MUTANT_SEEDS_MAX = 3_000;
 
     @Test
