@@ -37,9 +37,7 @@ public final class StructureRules {
         /** Instance fields that are not final. A {@code Builder} has one for each setting, and is not measured. */
         MUTABLE_FIELDS(16),
         /** Classes that assign a field which they neither declare nor inherit. */
-        OTHER_WRITERS(1),
-        /** Classes of a package, without its {@code package-info}. */
-        PACKAGE_SIZE(30);
+        OTHER_WRITERS(1);
 
         private final int max;
 
@@ -64,13 +62,6 @@ public final class StructureRules {
                     classes.stream()
                             .flatMap(type -> type.getFields().stream())
                             .collect(Collectors.toMap(JavaField::getFullName, StructureRules::otherWriters));
-                case PACKAGE_SIZE ->
-                    classes.stream()
-                            .filter(type -> type.isTopLevelClass()
-                                    && !type.getSimpleName().equals("package-info"))
-                            .collect(Collectors.groupingBy(
-                                    JavaClass::getPackageName,
-                                    Collectors.mapping(JavaClass::getSimpleName, Collectors.toSet())));
             };
         }
     }

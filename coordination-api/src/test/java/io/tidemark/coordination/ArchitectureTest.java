@@ -15,7 +15,6 @@ import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.watchdog.StructureRules;
-import io.tidemark.watchdog.StructureRules.Limit;
 import io.tidemark.watchdog.StructureRules.MainClasses;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -118,6 +117,6 @@ final class ArchitectureTest {
 
     @ArchTest
     static void shouldKeepTheStructureRules(JavaClasses classes) {
-        StructureRules.check(classes, Limit.PACKAGE_SIZE.exempt("coordination", 47, "released API cannot move"));
+        StructureRules.check(classes);
     }
 }

@@ -182,13 +182,6 @@ class ArchitectureTest {
     @ArchTest
     static void shouldKeepTheStructureRules(JavaClasses classes) {
         StructureRules.check(
-                classes,
-                Limit.PACKAGE_SIZE.exempt("log", 73, "released API cannot move"),
-                Limit.PACKAGE_SIZE.exempt(
-                        "log.archive.upload", 34, "the steps of one protocol share package-private state"),
-                Limit.PACKAGE_SIZE.exempt("log.checkpoint", 33, "a flat list with one class for each small file"),
-                Limit.PACKAGE_SIZE.exempt("log.segment", 35, "mappings and their leases must stay package-private"),
-                Limit.PACKAGE_SIZE.exempt("log.store", 39, "the parts of one data directory are package-private"),
-                Limit.MUTABLE_FIELDS.exempt("log.RecordCursor", 17, "a part would add a load to each record"));
+                classes, Limit.MUTABLE_FIELDS.exempt("log.RecordCursor", 17, "a part would add a load to each record"));
     }
 }

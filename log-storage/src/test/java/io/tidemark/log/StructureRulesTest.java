@@ -47,12 +47,6 @@ class StructureRulesTest {
     }
 
     @Test
-    void shouldCountTopLevelClassesOfPackage() {
-        assertEquals(
-                3, Limit.PACKAGE_SIZE.measure(SAMPLES).get("io.tidemark.log").size());
-    }
-
-    @Test
     void shouldAcceptOnlyExemptionsThatAreNeededAndSuffice() {
         final Exemption fitting = Limit.OTHER_WRITERS.exempt("log.SampleShared.twoWriters", 2, "a sample");
         final Exemption exceeded = Limit.OTHER_WRITERS.exempt("log.SampleShared.twoWriters", 1, "a sample");

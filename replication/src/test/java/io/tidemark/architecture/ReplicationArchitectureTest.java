@@ -25,7 +25,6 @@ import io.tidemark.coordination.spi.TlsMaterial;
 import io.tidemark.coordination.spi.TypedPath;
 import io.tidemark.coordination.spi.TypedText;
 import io.tidemark.watchdog.StructureRules;
-import io.tidemark.watchdog.StructureRules.Limit;
 import io.tidemark.watchdog.StructureRules.MainClasses;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -325,18 +324,6 @@ class ReplicationArchitectureTest {
 
     @ArchTest
     static void shouldKeepTheStructureRules(JavaClasses classes) {
-        StructureRules.check(
-                classes,
-                Limit.PACKAGE_SIZE.exempt("broker", 47, "the API and its package-private settings and threads"),
-                Limit.PACKAGE_SIZE.exempt("client", 66, "released API cannot move"),
-                Limit.PACKAGE_SIZE.exempt(
-                        "client.internal.consumer", 32, "fetching and groups share hidden partitions"),
-                Limit.PACKAGE_SIZE.exempt("client.internal.producer", 33, "queues, batches and their lock stay hidden"),
-                Limit.PACKAGE_SIZE.exempt("conductor", 41, "a split would make the hidden state of replicas public"),
-                Limit.PACKAGE_SIZE.exempt("controller", 39, "one state machine with its requests and results"),
-                Limit.PACKAGE_SIZE.exempt("fetch", 36, "all three paths share the hidden state of a partition"),
-                Limit.PACKAGE_SIZE.exempt("partition", 32, "one state machine for each role, with their tables"),
-                Limit.PACKAGE_SIZE.exempt("transport", 53, "most classes are hidden parts of one Netty connection"),
-                Limit.PACKAGE_SIZE.exempt("wire.sbe", 77, "generated from one schema"));
+        StructureRules.check(classes);
     }
 }

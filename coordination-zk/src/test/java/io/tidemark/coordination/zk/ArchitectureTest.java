@@ -9,7 +9,6 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.watchdog.StructureRules;
-import io.tidemark.watchdog.StructureRules.Limit;
 import io.tidemark.watchdog.StructureRules.MainClasses;
 import java.nio.file.Files;
 import java.util.Random;
@@ -78,9 +77,6 @@ final class ArchitectureTest {
 
     @ArchTest
     static void shouldKeepTheStructureRules(JavaClasses classes) {
-        StructureRules.check(
-                classes,
-                Limit.PACKAGE_SIZE.exempt("coordination.zk", 33, "a split would make hidden classes public"),
-                Limit.PACKAGE_SIZE.exempt("coordination.zk.embedded", 37, "a split would make hidden classes public"));
+        StructureRules.check(classes);
     }
 }

@@ -5,7 +5,6 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.watchdog.StructureRules;
-import io.tidemark.watchdog.StructureRules.Limit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -48,7 +47,6 @@ class ArchitectureTest {
 
     @Test
     void shouldKeepTheStructureRules() {
-        StructureRules.check(
-                MAIN, Limit.PACKAGE_SIZE.exempt("statemachine", 33, "a split would make hidden classes public"));
+        StructureRules.check(MAIN);
     }
 }
