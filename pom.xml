@@ -118,8 +118,7 @@
     <test.watchdog>${maven.multiModuleProjectDirectory}/testing/watchdog</test.watchdog>
     <!-- The files that Checkstyle and Error Prone check, as patterns with commas between them. ./verify sets it. -->
     <lint.files>**/*.java</lint.files>
-    <!-- Tidemark uses helpers that are deprecated only for its users. DeprecatedCallsTest checks the other calls. -->
-    <javac.lint>-Xlint:all,-deprecation,-processing,-requires-automatic,-requires-transitive-automatic</javac.lint>
+    <javac.lint>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic</javac.lint>
     <errorprone.args>-XepDisableWarningsInGeneratedCode -Xep:ParameterName:ERROR -Xep:NullAway:OFF</errorprone.args>
     <nullaway.args>-XepDisableAllChecks -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.tidemark -XepOpt:NullAway:CustomInitializerAnnotations=org.openjdk.jmh.annotations.Setup -XepOpt:NullAway:UnannotatedSubPackages=io.tidemark.wire.sbe</nullaway.args>
   </properties>

@@ -1,14 +1,15 @@
 package io.tidemark.log;
 
 import java.util.function.LongSupplier;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * A {@linkplain LogStore#openReplica retention limit} that open transactions can hold back, and whose owner can end
  * them. A broker implements this; applications do not need it. The store calls it from any thread.
  *
- * @deprecated meant for Tidemark's own code; give {@code openReplica} a plain {@link LongSupplier}
+ * <p>Meant for Tidemark's own code. Instead, give {@code openReplica} a plain {@link LongSupplier}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public interface ReplicaLimits extends LongSupplier {
     /** Returns what the retention limit would be if no transaction were open. */
     long committedOffset();

@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import java.util.Arrays;
 import java.util.function.IntPredicate;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The transactions that a scan of consecutive batches has met, for readers that skip aborted records. A <i>span</i> is
@@ -10,9 +11,9 @@ import java.util.function.IntPredicate;
  *
  * <p>Not thread-safe, except that other threads may {@link #copy} a table to which nothing is added any more.
  *
- * @deprecated meant for Tidemark's own code; use a consumer with {@code IsolationLevel.READ_COMMITTED}
+ * <p>Meant for Tidemark's own code. Instead, use a consumer with {@code IsolationLevel.READ_COMMITTED}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class TransactionSpans {
     /** The number of no span. */
     public static final int NONE = -1;

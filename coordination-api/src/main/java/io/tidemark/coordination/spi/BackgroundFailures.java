@@ -1,14 +1,15 @@
 package io.tidemark.coordination.spi;
 
+import org.jetbrains.annotations.ApiStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Logs failures of work that has no caller to throw to, such as a timer task or the last stage of a future.
  *
- * @deprecated meant for Tidemark's own code; use a logger of your own
+ * <p>Meant for Tidemark's own code. Instead, use a logger of your own.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class BackgroundFailures {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundFailures.class);
 

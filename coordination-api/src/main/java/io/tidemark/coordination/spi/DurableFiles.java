@@ -18,6 +18,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Fsyncs and renames on Linux, macOS and Windows, for files outside the log. An interrupt affects none of the methods.
@@ -25,9 +26,9 @@ import java.util.Set;
  * <p>On macOS only a channel's {@code force} issues {@code F_FULLFSYNC}. {@code FileDescriptor.sync} and the open
  * option {@code SYNC} leave the data in the drive's cache.
  *
- * @deprecated meant for Tidemark's own code; use {@code FileChannel.force} and {@code Files.move}
+ * <p>Meant for Tidemark's own code. Instead, use {@code FileChannel.force} and {@code Files.move}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class DurableFiles {
     /** Whether this JVM runs on Windows. */
     public static final boolean IS_WINDOWS = File.separatorChar == '\\';

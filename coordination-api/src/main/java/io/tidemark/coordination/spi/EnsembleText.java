@@ -8,13 +8,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The members of an ensemble as they are stored and sent: a line {@code ID HOST:PORT STATE} for each.
  *
- * @deprecated meant for Tidemark's own code; use the accessors of {@link EnsembleMember}
+ * <p>Meant for Tidemark's own code. Instead, use the accessors of {@link EnsembleMember}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class EnsembleText {
     /** Where the leader of an embedded ensemble stores the members. No move or export copies it. */
     public static final Key KEY = Key.of("/ensemble_members");

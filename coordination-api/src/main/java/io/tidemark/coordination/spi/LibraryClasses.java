@@ -1,11 +1,13 @@
 package io.tidemark.coordination.spi;
 
+import org.jetbrains.annotations.ApiStatus;
+
 /**
  * Loads classes of other libraries whose static initializers change the state of the whole JVM. Thread-safe.
  *
- * @deprecated meant for Tidemark's own code; use {@link Class#forName(String)}
+ * <p>Meant for Tidemark's own code. Instead, use {@link Class#forName(String)}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class LibraryClasses {
     /** ZooKeeper sets this, which changes every TLS server of the host. */
     private static final String RENEGOTIATION = "jdk.tls.rejectClientInitiatedRenegotiation";

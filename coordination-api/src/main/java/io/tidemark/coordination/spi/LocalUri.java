@@ -6,14 +6,15 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Converts between {@code local:} URIs and directories. On Windows, {@code local:C:\data} and {@code
  * local:\\server\share} are accepted as typed, and stand for {@code local:/C:/data} and {@code local:////server/share}.
  *
- * @deprecated meant for Tidemark's own code; use {@code LocalStore} to open a directory
+ * <p>Meant for Tidemark's own code. Instead, use {@code LocalStore} to open a directory.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class LocalUri {
     private static final String PREFIX = "local:";
 

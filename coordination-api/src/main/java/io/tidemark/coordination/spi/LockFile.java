@@ -7,6 +7,7 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * whatever the path or class loader. log-storage, which does not depend on this module, has a copy that must choose the
  * same byte.
  *
- * @deprecated meant for Tidemark's own code; use {@code FileChannel.tryLock}
+ * <p>Meant for Tidemark's own code. Instead, use {@code FileChannel.tryLock}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class LockFile implements Closeable {
     private @Nullable AsynchronousFileChannel guard;
     private @Nullable AsynchronousFileChannel channel;

@@ -1,14 +1,15 @@
 package io.tidemark.coordination.spi;
 
 import java.time.Duration;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The pauses between attempts that keep failing. They double up to a threshold, and then grow by an eighth each time,
  * up to two seconds. The slow growth lets a session outlast a short outage. Not thread-safe.
  *
- * @deprecated meant for Tidemark's own code; use a backoff of your own
+ * <p>Meant for Tidemark's own code. Instead, use a backoff of your own.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class RetryPause {
     private static final long PAUSE_NS_MAX = 2_000_000_000L;
     private static final int GROWTH_DIVISOR = 8;

@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Optional;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,9 +26,9 @@ import org.slf4j.LoggerFactory;
  * Changes are detected by contents, so it does not matter how a file is replaced. While a file is unusable, as in the
  * middle of a renewal, its last usable contents stay in use. Thread-safe.
  *
- * @deprecated meant for Tidemark's own code; use {@link TlsMaterial#read}
+ * <p>Meant for Tidemark's own code. Instead, use {@link TlsMaterial#read}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class TlsCache {
     private static final Logger LOG = LoggerFactory.getLogger(TlsCache.class);
 

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jetbrains.annotations.ApiStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,9 +14,9 @@ import org.slf4j.LoggerFactory;
  * Parses a path in a setting or an option. A leading {@code ~} is the home directory, and other shell syntax is
  * rejected. A name that exists is taken literally, because it may hold data.
  *
- * @deprecated meant for Tidemark's own code; use {@link java.nio.file.Path#of}
+ * <p>Meant for Tidemark's own code. Instead, use {@link java.nio.file.Path#of}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class TypedPath {
     static final boolean IS_WINDOWS = File.separatorChar == '\\';
 

@@ -10,13 +10,14 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Properties;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Decodes text files as editors save them: UTF-8 or UTF-16, with or without a byte order mark.
  *
- * @deprecated meant for Tidemark's own code; use {@link java.nio.file.Files#readString}
+ * <p>Meant for Tidemark's own code. Instead, use {@link java.nio.file.Files#readString}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class TypedText {
     private static final String BYTE_ORDER_MARK = "\uFEFF";
     private static final String REPLACEMENT = "\uFFFD";

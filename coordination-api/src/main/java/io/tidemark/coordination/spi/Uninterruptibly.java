@@ -3,13 +3,14 @@ package io.tidemark.coordination.spi;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Bounded waits that an interrupt does not shorten, so that an interrupted {@code close} still releases everything.
  *
- * @deprecated meant for Tidemark's own code; use the timed waits of {@code java.util.concurrent}
+ * <p>Meant for Tidemark's own code. Instead, use the timed waits of {@code java.util.concurrent}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class Uninterruptibly {
     private Uninterruptibly() {}
 

@@ -19,6 +19,7 @@ import java.util.function.Supplier;
 import org.agrona.collections.Hashing;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemNanoClock;
+import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  * 1 MiB gets three attempts. If no connection can be made to a store that has not replied yet, its address may be
  * wrong, and the attempts end after 2.5 s.
  *
- * @deprecated meant for Tidemark's own code; give the log the plain {@link ObjectStore}
+ * <p>Meant for Tidemark's own code. Instead, give the log the plain {@link ObjectStore}.
  */
-@Deprecated(since = "0.6")
+@ApiStatus.Internal
 public final class RetryingObjectStore implements ObjectStore {
     private static final int FEW_ATTEMPTS = 3;
     private static final long BRIEF_NS = MILLISECONDS.toNanos(2_500);
