@@ -29,7 +29,7 @@ record CoordinationMove(
             + " sasl.username and its password with a SASL protocol, or ssl.client.auth, or"
             + " security.allow.anonymous=true";
 
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.broker.Broker");
+    private static final Logger LOG = LoggerFactory.getLogger(CoordinationMove.class);
     private static final long WAIT_MAX_NS = TimeUnit.HOURS.toNanos(1);
 
     static boolean wouldRejectPeers(BrokerSecurity security) {

@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * and the retirement thread all block on files and members, and take turns under this object's lock.
  */
 final class EmbeddedCoordination {
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.broker.Broker");
+    private static final Logger LOG = LoggerFactory.getLogger(EmbeddedCoordination.class);
     private static final long RETIREMENT_INTERVAL_MS = 250;
     private static final int ROUNDS_PER_START = 40;
 

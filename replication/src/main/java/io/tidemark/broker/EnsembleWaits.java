@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * The points at which a broker waits for the other hosts of its member. An interrupt ends a wait and keeps the flag.
  */
 record EnsembleWaits(BrokerConfig config, CoordinationServer member) {
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.broker.Broker");
+    private static final Logger LOG = LoggerFactory.getLogger(EnsembleWaits.class);
 
     /** The other hosts may start much later. Applies unless the start timeout is set. */
     private static final Duration START_WAIT = Duration.ofHours(1);

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * no file before the first such move. Not thread-safe.
  */
 final class MoveMembersFile {
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.broker.Broker");
+    private static final Logger LOG = LoggerFactory.getLogger(MoveMembersFile.class);
     private static final String NAME = "tidemark.moves";
     private static final String VERSION = "version=1";
     private static final String OTHER_MEMBERS = "moves";

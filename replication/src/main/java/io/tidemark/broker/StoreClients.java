@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * its URI. Opening and closing can block, so for the conductor they run on short-lived threads. Thread-safe.
  */
 final class StoreClients implements StoreOpener {
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.broker.Broker");
+    private static final Logger LOG = LoggerFactory.getLogger(StoreClients.class);
 
     private final BrokerConfig config;
     private final EmbeddedCoordination embedded;

@@ -38,7 +38,7 @@ import org.slf4j.event.Level;
  * and those that wait for more replicas.
  */
 final class ClusterChangeLogger {
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.conductor.ConductorAgent");
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterChangeLogger.class);
 
     /** The time for the watch to catch up before a closed port or a missing leader is reported. */
     private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(1);

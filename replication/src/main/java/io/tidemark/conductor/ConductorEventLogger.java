@@ -38,7 +38,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
             "the log is corrupt, and is fetched again once another replica leads; if there"
                     + " is none, stop the broker and restore the log or run 'tidemark log salvage' on its directory";
 
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.conductor.ConductorAgent");
+    private static final Logger LOG = LoggerFactory.getLogger(ConductorEventLogger.class);
 
     private final int brokerId;
     private final PartitionLogBatcher batcher;

@@ -62,7 +62,7 @@ import org.slf4j.LoggerFactory;
  * fences the lane permanently: pending and later requests fail with INTERNAL, and the conductor is notified.
  */
 final class Lane implements LaneStatus, OffsetLookup.Requests {
-    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(Lane.class);
     /** Bounds the loop in {@link #onBatchEnd}, where each round fences at least one log. */
     private static final int FAULT_ROUNDS_MAX = 100_000;
 

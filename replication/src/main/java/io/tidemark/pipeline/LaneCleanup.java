@@ -1,13 +1,12 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.pipeline.context.LaneConfig;
-import io.tidemark.pipeline.context.LaneContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Stops the parts of a lane. State may be inconsistent after a failure, so a failing step does not prevent others. */
 final class LaneCleanup {
-    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(LaneCleanup.class);
 
     private LaneCleanup() {}
 

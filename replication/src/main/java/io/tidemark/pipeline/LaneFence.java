@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 
 /** Reports a lane's permanent failure and releases its waiters, however long memory is short. Owned by the lane. */
 final class LaneFence {
-    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(LaneFence.class);
 
     private final LaneContext context;
     private final BooleanSupplier failRequests;

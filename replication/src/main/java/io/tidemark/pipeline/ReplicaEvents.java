@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /** Turns what a follower fetches into events of its lane. Owned by the lane. */
 final class ReplicaEvents implements ReplicaSink {
-    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaEvents.class);
 
     private final Lane lane;
     private final LaneContext context;

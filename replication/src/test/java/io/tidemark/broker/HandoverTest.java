@@ -45,7 +45,7 @@ class HandoverTest {
     @TempDir
     Path root;
 
-    private final Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.pipeline.Lane");
+    private final Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.pipeline");
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
     private Cluster cluster;
 

@@ -41,7 +41,7 @@ class UnequalLimitsTest {
     private static final int RECORDS = 100;
     private static final long LIMIT_BYTES = 300_000;
 
-    private final Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.pipeline.Lane");
+    private final Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.pipeline");
     private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
     private Cluster cluster;
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 class ClusterChangeLoggerTest {
-    private final Logger logger = (Logger) LoggerFactory.getLogger(ConductorAgent.class);
+    private final Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.conductor");
     private final Level previous = logger.getLevel();
     private final ListAppender<ILoggingEvent> logged = new ListAppender<>();
 

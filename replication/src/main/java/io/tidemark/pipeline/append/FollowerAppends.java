@@ -8,7 +8,6 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.retention.Eviction;
 import io.tidemark.partition.EpochHistory;
 import io.tidemark.partition.PartitionFollower;
-import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.context.LaneCounters;
 import io.tidemark.pipeline.context.LaneFaults;
 import io.tidemark.pipeline.event.FetchReply;
@@ -24,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /** Applies a leader's fetch replies as a follower: appends batches, truncates a divergent log, or restarts the log. */
 final class FollowerAppends {
-    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(FollowerAppends.class);
 
     private final LaneCounters counters;
     private final LaneFaults faults;

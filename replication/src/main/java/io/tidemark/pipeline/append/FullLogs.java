@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * leader or follower role. Owned by the lane; polls only while no event is between the stages.
  */
 public final class FullLogs {
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.pipeline.FullLogs");
+    private static final Logger LOG = LoggerFactory.getLogger(FullLogs.class);
     private static final long POLL_NS = 100_000_000L;
     /** Only a fetch reply can retry a truncation. Without one, the rejection expires after this many polls. */
     private static final int TRUNCATION_POLLS = 20;

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /** Decides whether a leader appends a transaction's batch or marker (R25, R34). Owned by the append stage. */
 public final class TransactionAppends {
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.pipeline.TransactionAppends");
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionAppends.class);
     private static final int BASE_OFFSET_INDEX = 0;
     private static final int LEADER_EPOCH_INDEX = 12;
 

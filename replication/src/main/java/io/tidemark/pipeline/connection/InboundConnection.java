@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * #TURN_BYTES} of records, and the transport delivers its further requests after those of the other connections.
  */
 public final class InboundConnection implements ConnectionHandler, ServiceClient, Pausable {
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.pipeline.InboundConnection");
+    private static final Logger LOG = LoggerFactory.getLogger(InboundConnection.class);
 
     /** The estimate for a parked read or a produce request that waits for replication. */
     private static final int PENDING_BYTES = 128;

@@ -27,7 +27,4 @@ public record LaneContext(
         ReplicationThrottle throttle,
         EpochClock wallClock,
         LaneService.Factory service,
-        BrokerSecurity security) {
-    /** The name under which the parts of a lane log its events. Users' logging configurations refer to it. */
-    public static final String LOGGER_NAME = "io.tidemark.pipeline.Lane";
-}
+        BrokerSecurity security) {}

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tracks the logs used in this batch of work, and the failed logs that await fencing. Owned by the lane. */
 public final class LaneFaults implements PartitionFaults {
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.pipeline.LaneFaults");
+    private static final Logger LOG = LoggerFactory.getLogger(LaneFaults.class);
 
     private final ArrayList<LanePartition> touched = new ArrayList<>();
     private final ArrayList<LanePartition> failed = new ArrayList<>();

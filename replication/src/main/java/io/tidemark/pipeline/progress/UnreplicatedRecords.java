@@ -4,7 +4,6 @@ import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.Successors;
-import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.state.LanePartition;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * commit. Collects the partitions of one batch of events into one line. Owned by the progress stage.
  */
 final class UnreplicatedRecords {
-    private static final Logger LOG = LoggerFactory.getLogger(LaneContext.LOGGER_NAME);
+    private static final Logger LOG = LoggerFactory.getLogger(UnreplicatedRecords.class);
     private static final int NAMED_MAX = 20;
 
     private final int brokerId;

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * {@link SqlErrors}, and drop a connection that has failed.
  */
 final class Link {
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.coordination.postgres.PostgresCoordination");
+    private static final Logger LOG = LoggerFactory.getLogger(Link.class);
 
     private final Connector connector;
     private final ClientLoop loop;

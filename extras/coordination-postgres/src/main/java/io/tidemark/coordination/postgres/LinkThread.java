@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /** A thread that owns a {@link Link}, because JDBC blocks. It repeats one step, and pauses after a failure. */
 abstract class LinkThread {
-    static final Logger LOG = LoggerFactory.getLogger("io.tidemark.coordination.postgres.PostgresCoordination");
+    static final Logger LOG = LoggerFactory.getLogger(LinkThread.class);
 
     /** Lets a step end by itself, so that a pool gets its connection back intact. */
     private static final Duration STOP_TIME = Duration.ofMillis(500);

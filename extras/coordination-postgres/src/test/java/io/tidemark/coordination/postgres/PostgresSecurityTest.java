@@ -198,7 +198,7 @@ class PostgresSecurityTest extends RejectionContract {
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.list = new CopyOnWriteArrayList<>();
         log.start();
-        Logger logger = (Logger) LoggerFactory.getLogger(PostgresCoordination.class);
+        Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.coordination.postgres");
         logger.addAppender(log);
         try (Clients clients = new Clients()) {
             clients.open(uri + "&sslmode=require");

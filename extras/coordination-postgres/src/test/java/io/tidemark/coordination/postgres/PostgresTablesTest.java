@@ -136,7 +136,7 @@ class PostgresTablesTest {
         var log = new ListAppender<ILoggingEvent>();
         log.list = new CopyOnWriteArrayList<>();
         log.start();
-        ((Logger) LoggerFactory.getLogger(PostgresCoordination.class)).addAppender(log);
+        ((Logger) LoggerFactory.getLogger("io.tidemark.coordination.postgres")).addAppender(log);
         Coordination client = clients.open(server.uri("c").replace("/tidemark/", "/latin/"));
         List<CompletionStage<TxnResult>> writes = Stream.of("/a", "/日", "/é")
                 .map(path -> client.commit(creation(path)))

@@ -29,8 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /** Serves ListTransactions and DescribeTransactions. */
 public final class TransactionAdminHandler {
-    /** Users configure this name, so it does not follow the package. */
-    private static final Logger LOG = LoggerFactory.getLogger("io.tidemark.kafka.TransactionAdminHandler");
+    private static final Logger LOG = LoggerFactory.getLogger(TransactionAdminHandler.class);
 
     private static final Set<String> IDLE_STATES = Set.of("Empty", "CompleteCommit", "CompleteAbort");
     private static final Set<String> STATES = Set.of(

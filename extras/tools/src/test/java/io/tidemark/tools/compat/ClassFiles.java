@@ -1,24 +1,17 @@
 package io.tidemark.tools.compat;
 
-import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Selects class files by their bytes, which is much faster than importing all of them. */
 final class ClassFiles {
-    private static final Pattern MAIN_CLASS =
-            Pattern.compile("(?!.*(?:/shaded/|/test-classes/|-tests[.]jar)).*/(io/tidemark/.*)[.]class");
-
     private ClassFiles() {}
 
     /** Selects the classes that contain one of the names, or all with {@code --long}. Skips the excluded paths. */
@@ -30,22 +23,6 @@ final class ClassFiles {
             }
             return Boolean.getBoolean("tidemark.long") || !location.contains(".class") || mentions(location, stored);
         };
-    }
-
-    /** Loads Tidemark's main classes that contain a name. The importer only lists the files here. */
-    static List<Class<?>> loadMentioning(String name) {
-        List<Class<?>> found = new ArrayList<>();
-        new ClassFileImporter()
-                .withImportOption(location -> {
-                    Matcher path = MAIN_CLASS.matcher(location.asURI().toString());
-                    if (path.matches() && mentions(location, List.of(name))) {
-                        found.add(Class.forName(
-                                ClassFiles.class.getModule(), path.group(1).replace('/', '.')));
-                    }
-                    return !location.contains(".class");
-                })
-                .importPackages("io.tidemark");
-        return found;
     }
 
     private static boolean mentions(Location location, List<String> stored) {

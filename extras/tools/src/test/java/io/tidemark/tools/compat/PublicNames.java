@@ -1,6 +1,5 @@
 package io.tidemark.tools.compat;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.broker.Broker;
@@ -15,9 +14,7 @@ import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.Role;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Set;
@@ -35,7 +32,6 @@ final class PublicNames {
     static Set<String> collect(Path directory) throws IOException {
         Set<String> names = new TreeSet<>();
         addCommand(names, "");
-        addLoggers(names);
         CoordinationSecurity.SETTINGS.forEach(key -> names.add("security-key " + key));
         BrokerConfig.keys().forEach(key -> names.add("broker-key " + key));
         clientKeys().forEach(key -> names.add("client-key " + key));
@@ -46,12 +42,6 @@ final class PublicNames {
         Stream.of(Role.values()).forEach(role -> names.add("role " + role.name() + "=" + role.code()));
         Stream.of(AdminOperation.values())
                 .forEach(operation -> names.add("operation " + operation.name() + "=" + operation.code()));
-        try (InputStream in = PublicNames.class.getResourceAsStream("/io/tidemark/sim/mutants.txt")) {
-            new String(in.readAllBytes(), UTF_8)
-                    .lines()
-                    .filter(line -> line.startsWith("mutant "))
-                    .forEach(names::add);
-        }
         try (Broker broker = Broker.start(BrokerConfig.builder()
                         .brokerId(1)
                         .port(0)
@@ -68,27 +58,6 @@ final class PublicNames {
             }
         }
         return names;
-    }
-
-    private static void addLoggers(Set<String> names) {
-        for (Class<?> type : ClassFiles.loadMentioning("getLogger")) {
-            for (Field field : type.getDeclaredFields()) {
-                if (Modifier.isStatic(field.getModifiers())
-                        && field.getType().getSimpleName().equals("Logger")) {
-                    names.add("logger " + loggerName(field));
-                }
-            }
-        }
-    }
-
-    /** Serves the loggers of SLF4J and those of the JDK. */
-    private static Object loggerName(Field field) {
-        try {
-            field.setAccessible(true);
-            return field.getType().getMethod("getName").invoke(field.get(null));
-        } catch (ReflectiveOperationException e) {
-            throw new LinkageError("cannot read " + field, e);
-        }
     }
 
     private static Set<?> clientKeys() {

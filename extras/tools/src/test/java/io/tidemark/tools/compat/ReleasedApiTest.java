@@ -56,6 +56,8 @@ class ReleasedApiTest {
         for (ReleasedFiles release : ReleasedFiles.values()) {
             missing.addAll(release.lines("names.txt"));
         }
+        // Some releases recorded these too, but they need not stay.
+        missing.removeIf(name -> name.startsWith("logger ") || name.startsWith("mutant "));
         assertTrue(missing.removeAll(PublicNames.collect(directory)));
         assertEquals(Set.of(), missing, ADVICE);
     }

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /** Logs the problems of a {@link Fetcher} that no poll reports. Client thread only. */
 final class FetchWarnings {
-    private static final Logger LOG = LoggerFactory.getLogger(Fetcher.class);
+    private static final Logger LOG = LoggerFactory.getLogger(FetchWarnings.class);
     private static final String NO_REPLY = "no reply";
     private static final long STALLED_NS = 5_000_000_000L;
     private static final long WARN_NS = 10_000_000_000L;

@@ -30,7 +30,7 @@ final class BatchDelivery {
         DONE
     }
 
-    private static final Logger LOG = LoggerFactory.getLogger(ProducerBatch.class);
+    private static final Logger LOG = LoggerFactory.getLogger(BatchDelivery.class);
 
     final ProducerBatch records;
 

@@ -103,7 +103,7 @@ class ConsumerPartsTest {
         ClientClock clock = new ClientClock();
         FakeCluster cluster = new FakeCluster(1);
         cluster.createTopic("t", 1);
-        try (CapturedLog log = new CapturedLog(Fetcher.class);
+        try (CapturedLog log = new CapturedLog(FetchWarnings.class);
                 Client client = ClientClock.connect(
                         cluster.addresses(), ClientConfig.builder().build(), clock)) {
             Consumer consumer = client.consumer();

@@ -134,7 +134,7 @@ class ClientInterruptTest {
         Producer producer =
                 client.producer(ProducerConfig.builder().linger(LONG).build());
         CompletableFuture<Boolean> sawInterrupt = new CompletableFuture<>();
-        try (CapturedLog log = new CapturedLog(ProducerBatch.class)) {
+        try (CapturedLog log = new CapturedLog(BatchDelivery.class)) {
             assertTrue(producer.send("t", null, new byte[1]).cancel(true));
             producer.send(
                     "t",
