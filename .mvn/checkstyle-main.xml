@@ -18,10 +18,15 @@
     </module>
     <module name="MethodLength"><property name="max" value="70"/></module>
     <module name="ParameterNumber"><property name="max" value="6"/></module>
-    <!-- These classes keep their released constructors. ProgressStage takes unrelated parts of a lane. -->
+    <!-- A constructor that only connects parts, so that each statement is an assignment, may take any number. -->
     <module name="SuppressionXpathSingleFilter">
       <property name="checks" value="ParameterNumber"/>
-      <property name="query" value="//CTOR_DEF/IDENT[@text='LogConfig' or @text='RemoteConfig' or @text='RemoteSummary' or @text='LogStoreConfig' or @text='BrokerConfig' or @text='ProducerConfig' or @text='ConsumerConfig' or @text='PartitionDescription' or @text='BrokerRegistration' or @text='MachineStatus' or @text='ProgressStage']"/>
+      <property name="query" value="//CTOR_DEF[not(SLIST/*[not(self::EXPR/ASSIGN or self::SEMI or self::RCURLY)])]/IDENT"/>
+    </module>
+    <!-- These classes keep their released constructors. -->
+    <module name="SuppressionXpathSingleFilter">
+      <property name="checks" value="ParameterNumber"/>
+      <property name="query" value="//CTOR_DEF/IDENT[@text='LogConfig' or @text='RemoteConfig' or @text='RemoteSummary' or @text='LogStoreConfig' or @text='BrokerConfig' or @text='ProducerConfig' or @text='ConsumerConfig' or @text='PartitionDescription' or @text='BrokerRegistration' or @text='MachineStatus']"/>
     </module>
     <module name="MissingJavadocType"><property name="scope" value="package"/></module>
     <module name="MissingJavadocMethod"><property name="scope" value="public"/></module>

@@ -2,9 +2,11 @@ package io.tidemark.conductor;
 
 import static io.tidemark.metadata.ShellWords.shellWord;
 
+import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.session.BrokerSession;
+import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.conductor.session.MoveParticipant;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.conductor.session.RegistrationProbe;
@@ -17,21 +19,55 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 
 /** Starts and stops, in a safe order, everything that is valid for only one incarnation of the broker. */
-record Incarnations(
-        ConductorState state,
-        Lanes lanes,
-        Handshakes handshakes,
-        RoleDriver roles,
-        MetadataApplier metadata,
-        IsrProposals proposals,
-        ControllerDriver controller,
-        RollbackDetector rollbacks,
-        StoreRepair repair,
-        Transport transport,
-        ControlPlane plane)
-        implements BrokerSession.Events, MoveParticipant.Events {
+final class Incarnations implements BrokerSession.Events, MoveParticipant.Events {
+    private final ConductorContext context;
+    private final ClusterView view;
+    private final LeaseHolder lease;
+    private final ConductorEventLogger log;
+    private final Consumer<String> onRejected;
+    private final Lanes lanes;
+    private final Handshakes handshakes;
+    private final RoleDriver roles;
+    private final MetadataApplier metadata;
+    private final IsrProposals proposals;
+    private final ControllerDriver controller;
+    private final RollbackDetector rollbacks;
+    private final StoreRepair repair;
+    private final Transport transport;
+    private final ControlPlane plane;
+
+    Incarnations(
+            ConductorState state,
+            Lanes lanes,
+            Handshakes handshakes,
+            RoleDriver roles,
+            MetadataApplier metadata,
+            IsrProposals proposals,
+            ControllerDriver controller,
+            RollbackDetector rollbacks,
+            StoreRepair repair,
+            Transport transport,
+            ControlPlane plane) {
+        context = state.context();
+        view = state.view();
+        lease = state.lease();
+        log = state.log();
+        onRejected = state.onRejected();
+        this.lanes = lanes;
+        this.handshakes = handshakes;
+        this.roles = roles;
+        this.metadata = metadata;
+        this.proposals = proposals;
+        this.controller = controller;
+        this.rollbacks = rollbacks;
+        this.repair = repair;
+        this.transport = transport;
+        this.plane = plane;
+    }
+
     /** Applies the results of a rebuild, if there was one, before the broker registers. */
     @Override
     public CompletionStage<?> prepare(Set<String> divergedLogs) {
@@ -39,7 +75,7 @@ record Incarnations(
         return divergedLogs.isEmpty()
                 ? reloaded
                 : roles.forget(divergedLogs)
-                        .thenCompose(released -> state.context().maintenance().quarantineDiverged(divergedLogs))
+                        .thenCompose(released -> context.maintenance().quarantineDiverged(divergedLogs))
                         .runAfterBoth(reloaded, () -> {});
     }
 
@@ -47,17 +83,17 @@ record Incarnations(
     public void registered(Registration registration) {
         rollbacks.changed();
         Replica self = registration.self();
-        state.log().registered(registration);
+        log.registered(registration);
         handshakes.registered(self.incarnation(), registration.clusterId());
-        state.view().cluster(registration.clusterId());
+        view.cluster(registration.clusterId());
         // Clients that have waited for a repair must not see an empty cluster.
-        state.view().publish();
-        state.lease().begin(registration.session(), self.incarnation());
+        view.publish();
+        lease.begin(registration.session(), self.incarnation());
         proposals.registration(registration);
         roles.registered(self);
         lanes.broadcast(lane -> lane.registered(self, registration.clusterId()));
-        lanes.sendBrokers(state.view());
-        state.context().observer().registered(self.incarnation());
+        lanes.sendBrokers(view);
+        context.observer().registered(self.incarnation());
         metadata.open();
         controller.registered(registration, plane.nowNs());
     }
@@ -67,7 +103,7 @@ record Incarnations(
     public void switched(Registration renewed) {
         // The source's checkpoint is then too low, so a restored source is rejected (R17).
         rollbacks.changed();
-        state.lease().begin(renewed.session(), renewed.self().incarnation());
+        lease.begin(renewed.session(), renewed.self().incarnation());
         proposals.renew(renewed);
         metadata.read();
         controller.storeChanged(renewed, plane.nowNs());
@@ -81,7 +117,7 @@ record Incarnations(
     /** The session has expired: metadata writes stop, but the lanes keep their roles. */
     @Override
     public void lapsed(String reason) {
-        state.log().lapsed(reason);
+        log.lapsed(reason);
         reportFenced(reason);
         controller.lost(reason);
         metadata.close();
@@ -90,9 +126,8 @@ record Incarnations(
     /** A live move would take the resumed registration for one whose lease depends on the target too (R21). */
     @Override
     public boolean mayResume() {
-        boolean mustEnd = state.context().stores().isJoined()
-                || state.context().observer().reportsLeaderships();
-        return state.lease().isLapsed() && !mustEnd;
+        boolean mustEnd = context.stores().isJoined() || context.observer().reportsLeaderships();
+        return lease.isLapsed() && !mustEnd;
     }
 
     @Override
@@ -103,14 +138,14 @@ record Incarnations(
     /** The registration is lost, and another incarnation will follow. */
     @Override
     public void lost(String reason) {
-        state.log().fenced(reason);
+        log.fenced(reason);
         reportFenced(reason);
         end(reason);
     }
 
     /** Stops everything that depends on the registration, starting with acknowledgements. */
     void end(String reason) {
-        state.lease().end();
+        lease.end();
         controller.lost(reason);
         proposals.registration(null);
         metadata.close();
@@ -119,12 +154,12 @@ record Incarnations(
     }
 
     private void reportFenced(String reason) {
-        state.context().observer().fenced(state.lease().incarnation(), reason);
+        context.observer().fenced(lease.incarnation(), reason);
     }
 
     @Override
     public void rejected(String reason) {
-        state.onRejected().accept(reason);
+        onRejected.accept(reason);
     }
 
     @Override
@@ -144,7 +179,6 @@ record Incarnations(
 
     @Override
     public String lostStoreAdvice(String clusterId, boolean isTaken, boolean isStarting) {
-        ConductorContext context = state.context();
         boolean isEmbedded = context.stores().isEmbedded();
         String steps = repair.advice("--cluster-id " + clusterId);
         if (isEmbedded && (isStarting || isTaken)) {

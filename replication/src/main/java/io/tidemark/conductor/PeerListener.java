@@ -20,16 +20,42 @@ import java.util.Optional;
 import java.util.Set;
 
 /** Tells the lanes, the controller and the log that other brokers have registered, left, died or stopped replying. */
-record PeerListener(
-        ConductorState state,
-        Lanes lanes,
-        MetadataApplier metadata,
-        ControllerDriver controller,
-        BrokerSession session,
-        MoveParticipant moves,
-        ReturningBrokers returning,
-        ControlPlane plane)
+final class PeerListener
         implements BrokersWatch.Events, FailureDetector.Events, SilenceDetector.Events, IsolatedLeaders.Events {
+    private final int brokerId;
+    private final MaintenanceAgent maintenance;
+    private final ClusterView view;
+    private final ConductorEventLogger log;
+    private final Lanes lanes;
+    private final MetadataApplier metadata;
+    private final ControllerDriver controller;
+    private final BrokerSession session;
+    private final MoveParticipant moves;
+    private final ReturningBrokers returning;
+    private final ControlPlane plane;
+
+    PeerListener(
+            ConductorState state,
+            Lanes lanes,
+            MetadataApplier metadata,
+            ControllerDriver controller,
+            BrokerSession session,
+            MoveParticipant moves,
+            ReturningBrokers returning,
+            ControlPlane plane) {
+        brokerId = state.context().identity().brokerId();
+        maintenance = state.context().maintenance();
+        view = state.view();
+        log = state.log();
+        this.lanes = lanes;
+        this.metadata = metadata;
+        this.controller = controller;
+        this.session = session;
+        this.moves = moves;
+        this.returning = returning;
+        this.plane = plane;
+    }
+
     @Override
     public void brokers(Map<Integer, KnownBroker> registered) {
         returning.onStored(registered);
@@ -42,21 +68,20 @@ record PeerListener(
         if (registered == null) {
             return;
         }
-        ClusterView view = state.view();
         view.registrations().keySet().stream()
                 .filter(broker -> !registered.containsKey(broker) && needsFailover(broker))
                 .forEach(this::abortMove);
         view.brokers(registered);
-        state.context().maintenance().brokersSeen(view.registrations());
-        state.log().changes().brokersChanged();
+        maintenance.brokersSeen(view.registrations());
+        log.changes().brokersChanged();
         lanes.sendBrokers(view);
         controller.brokersChanged(plane.nowNs());
     }
 
     /** False if the broker was replaced before its registration ended, or is this one. */
     private boolean needsFailover(int broker) {
-        return broker != state.context().identity().brokerId()
-                && state.view().states().stream()
+        return broker != brokerId
+                && view.states().stream()
                         .flatMap(partition -> partition.state().isr().stream())
                         .anyMatch(member -> member.broker() == broker);
     }
@@ -70,29 +95,29 @@ record PeerListener(
 
     @Override
     public void malformedValue(MetadataFormatException broken) {
-        state.log().malformedValue(broken);
+        log.malformedValue(broken);
     }
 
     @Override
     public void peerDead(int broker, long incarnation) {
-        state.log().changes().probeFailed(broker, incarnation, plane.nowNs());
+        log.changes().probeFailed(broker, incarnation, plane.nowNs());
         abortMove(broker);
         lanes.broadcast(lane -> lane.peerDead(broker, incarnation));
     }
 
     @Override
     public void evicted(Replica dead, Set<Replica> witnesses) {
-        state.log().evicted(dead, witnesses);
+        log.evicted(dead, witnesses);
     }
 
     @Override
     public void suspected(Replica process, List<Replica> witnesses) {
-        state.log().suspected(process, witnesses);
+        log.suspected(process, witnesses);
     }
 
     @Override
     public void cleared(Replica process) {
-        state.log().cleared(process);
+        log.cleared(process);
     }
 
     @Override
@@ -102,7 +127,7 @@ record PeerListener(
 
     @Override
     public void replaced(Replica leader, StoredPartition written) {
-        state.log().isolatedLeaderReplaced(leader, written);
+        log.isolatedLeaderReplaced(leader, written);
         metadata.partitionSeen(written);
     }
 

@@ -4,6 +4,7 @@ import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.conductor.controller.ControllerDriver;
 import io.tidemark.conductor.failure.FailureDetector;
+import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.coordination.EnsembleMember;
@@ -25,23 +26,48 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Passes each decoded control request to the part that serves it. */
-record RequestTargets(
-        ControlPlane plane,
-        ConductorState state,
-        Lanes lanes,
-        RoleDriver roles,
-        MetadataApplier metadata,
-        ControllerDriver controller,
-        FailureDetector detector,
-        ClusterThrottle clusterThrottle)
-        implements ControlRequests.Host {
+final class RequestTargets implements ControlRequests.Host {
     /** Far above the ids that release 0.1 counted up from 0. */
     private static final long PRODUCER_ID_MIN = 1L << 61;
+
+    private final ConductorContext context;
+    private final ClusterView view;
+    private final LeaseHolder lease;
+    private final ConductorEventLogger log;
+    private final ControlPlane plane;
+    private final Lanes lanes;
+    private final RoleDriver roles;
+    private final MetadataApplier metadata;
+    private final ControllerDriver controller;
+    private final FailureDetector detector;
+    private final ClusterThrottle clusterThrottle;
+
+    RequestTargets(
+            ControlPlane plane,
+            ConductorState state,
+            Lanes lanes,
+            RoleDriver roles,
+            MetadataApplier metadata,
+            ControllerDriver controller,
+            FailureDetector detector,
+            ClusterThrottle clusterThrottle) {
+        context = state.context();
+        view = state.view();
+        lease = state.lease();
+        log = state.log();
+        this.plane = plane;
+        this.lanes = lanes;
+        this.roles = roles;
+        this.metadata = metadata;
+        this.controller = controller;
+        this.detector = detector;
+        this.clusterThrottle = clusterThrottle;
+    }
 
     @Override
     public void reply(long connectionId, byte[] message) {
         // The requester may next ask a lane for metadata, which must show the change that this reply confirms.
-        state.view().publish();
+        view.publish();
         lanes.reply(connectionId, message);
     }
 
@@ -63,21 +89,21 @@ record RequestTargets(
     /** Draws 61 random bits. A counter would repeat ids after a restore, and new batches would look duplicate. */
     @Override
     public long nextProducerId() {
-        return PRODUCER_ID_MIN + state.context().random().nextLong(PRODUCER_ID_MIN);
+        return PRODUCER_ID_MIN + context.random().nextLong(PRODUCER_ID_MIN);
     }
 
     @Override
     public long controllerEpoch() {
-        return state.view().controllerEpoch();
+        return view.controllerEpoch();
     }
 
     @Override
     public void statesFromController(
             int broker, long epoch, List<StoredPartition> states, List<UUID> deleted, boolean isAll) {
         if (epoch > controllerEpoch()) {
-            state.context().maintenance().controllerEpochSeen(epoch);
+            context.maintenance().controllerEpochSeen(epoch);
         }
-        state.view().controller(broker, epoch);
+        view.controller(broker, epoch);
         metadata.applyUpdate(states, deleted, isAll, plane.nowNs());
     }
 
@@ -88,10 +114,9 @@ record RequestTargets(
 
     @Override
     public Map<String, Long> counters() {
-        Map<String, Long> counters = new TreeMap<>(state.log().counters());
+        Map<String, Long> counters = new TreeMap<>(log.counters());
         Consumer<String> report = problem -> counters.put(AdminSettings.PROBLEM_PREFIX + problem, 1L);
-        state.context()
-                .observer()
+        context.observer()
                 .fenceReason()
                 .ifPresent(reason -> report.accept("broker " + roles.brokerId() + " is fenced: " + reason));
         controller.metadataProblems().forEach(report);
@@ -100,17 +125,16 @@ record RequestTargets(
 
     @Override
     public List<EnsembleMember> ensembleMembers() {
-        return state.context().ensemble().get();
+        return context.ensemble().get();
     }
 
     @Override
     public long incarnation() {
-        return state.lease().incarnation();
+        return lease.incarnation();
     }
 
     @Override
     public Optional<LogEnd> logEnd(PartitionId id) {
-        ClusterView view = state.view();
         StoredPartition known = view.partition(id);
         Map<Integer, BrokerRegistration> brokers = view.registrations();
         BrokerRegistration own = brokers.get(roles.brokerId());
