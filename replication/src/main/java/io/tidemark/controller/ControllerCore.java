@@ -174,6 +174,9 @@ public final class ControllerCore {
                     decide(slot);
                 }
             }
+        } else {
+            String reason = "the controller cannot execute this request: request=" + request + "; report this as a bug";
+            out.reply(requestId, new AdminResult.Rejected(reason));
         }
     }
 

@@ -281,6 +281,19 @@ class ControllerCoreTest {
 
     // CP-16: of two requests for one name, the second gets Busy and then Exists.
     @Test
+    void shouldRejectARequestThatItCannotExecute() {
+        start(all());
+        // The driver executes drains, so the core has no branch for them.
+        DrainBroker request = new DrainBroker(1, DrainBroker.Action.LIST);
+        core.admin(1, request);
+
+        assertEquals(
+                new AdminResult.Rejected(
+                        "the controller cannot execute this request: request=" + request + "; report this as a bug"),
+                out.replies.get(1L));
+    }
+
+    @Test
     void shouldReportToTheLoserThatTheTopicExists() {
         start(all());
         core.admin(1, new CreateTopic("new", 1, 1, 1, Durability.REPLICATED));
