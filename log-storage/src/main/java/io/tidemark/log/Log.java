@@ -425,14 +425,6 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * For brokers: returns whether the log {@linkplain #isFailed() has failed} and may lack records when it is opened
-     * again. A replica that only ran out of memory keeps them all.
-     */
-    public boolean mayHaveLostRecords() {
-        return status.mayHaveLostRecords();
-    }
-
-    /**
      * Adds a listener that is called once if the log {@linkplain #isFailed() fails}, or has failed already. It is
      * called by a maintenance thread, or else by the next {@code maintain()}, unless the log is closed first.
      * It may close the log. What it throws is logged.

@@ -43,6 +43,14 @@ public final class ReplicaRetention {
         retention = log.retention();
     }
 
+    /**
+     * Returns whether the log has failed and may lack records when it is opened again. A replica that only ran out of
+     * memory keeps them all. Any thread may call this.
+     */
+    public boolean mayHaveLostRecords() {
+        return status.mayHaveLostRecords();
+    }
+
     /** Returns the size limit of the log's store, or {@link LogConfig#UNLIMITED}. */
     public long limitBytes() {
         return context.callbacks().sizeLimit().bytesMax();

@@ -54,7 +54,7 @@ class ReplicaOutOfMemoryTest {
                 final long kept = rollAndTruncate(log);
                 disk.heal();
                 failedLogs += log.isFailed() ? 1 : 0;
-                assertFalse(log.mayHaveLostRecords(), "call=" + call);
+                assertFalse(log.replicaRetention().mayHaveLostRecords(), "call=" + call);
                 store.closeLog(NAME);
 
                 assertTrue(replica(store).logEndOffset() >= kept, "call=" + call);
@@ -86,7 +86,7 @@ class ReplicaOutOfMemoryTest {
             log.suspect(new InternalError(error));
             log.suspect(new InternalError("a page cannot be read"));
 
-            assertTrue(log.mayHaveLostRecords());
+            assertTrue(log.replicaRetention().mayHaveLostRecords());
             assertEquals(List.of(NAME), store.life().lostLogs());
         }
     }
