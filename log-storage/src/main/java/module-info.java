@@ -13,6 +13,7 @@ module io.tidemark.log {
     // Not API. Tidemark's other jars use these, also from the class path.
     exports io.tidemark.log.memory;
     exports io.tidemark.log.retention;
+    exports io.tidemark.log.setting;
     exports io.tidemark.log.thread;
 
     uses io.tidemark.log.io.ObjectStore.Provider;

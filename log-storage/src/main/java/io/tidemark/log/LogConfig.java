@@ -1,8 +1,8 @@
 package io.tidemark.log;
 
-import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.internal.StoreLocation;
+import io.tidemark.log.setting.LogSetting;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -35,44 +35,10 @@ import org.jspecify.annotations.Nullable;
  *   <li>The log has no stored settings, is in a Kafka broker's data directory, and is opened without any setting.
  * </ul>
  *
- * @param segmentBytes maximum segment size, {@value #SEGMENT_BYTES_MIN} to {@value #SEGMENT_BYTES_MAX}; default 1 GiB;
- *     applies to new segments. Smaller segments give finer retention and shorter recovery, but more files. A segment
- *     rolls earlier if it is large against the disk or {@code retentionBytes}, or is mostly deleted.
- * @param indexIntervalBytes bytes between offset index entries, 1 or more; default 4 KiB
- * @param indexBytes maximum index file size, {@value #INDEX_BYTES_MIN} or more; default 10 MiB; a full index rolls the
- *     segment
- * @param batchBytesMax maximum batch size including the header, at most {@code segmentBytes}; default 1 MiB
- * @param extentBytes maximum bytes preallocated at once, a multiple of {@value #EXTENT_BYTES_MIN}; default 8 MiB. A
- *     segment's extents start at {@value #EXTENT_BYTES_MIN} bytes, or at the size of a smaller log, and double.
- * @param timestampType the source of timestamps in leader appends; default {@link TimestampType#CREATE_TIME}. With
- *     {@link TimestampType#APPEND_TIME} the log stamps each batch and recomputes its checksum.
- * @param timestampDifferenceMax maximum difference, in either direction, between a batch's largest timestamp and the
- *     leader's clock, 0 or more; default {@link #FOREVER}. A batch outside the limit, or without timestamps, gets the
- *     append time. This protects searches by time from wrong client clocks; retention does not need it.
- * @param segmentAge age at which maintenance rolls a non-empty segment, 1 ms or more; default 168 h. Only whole
- *     segments are deleted, so a lower value makes retention finer in low-volume logs.
- * @param retentionAge how long records are kept after this node stored them, 0 or more, or {@link #FOREVER}; default
- *     168 h. Record timestamps are ignored, and so is the time during which the machine was off.
- * @param retentionBytes size down to which maintenance may delete old segments, 0 or more; default {@link #UNLIMITED}
- * @param durability how batches are written; default {@link LogDurability#PAGE_CACHE}
- * @param flushRecords number of records after which maintenance flushes, 1 or more; default {@link #UNLIMITED}, which
- *     leaves it to the operating system
- * @param flushInterval time after which maintenance flushes appended data, 1 ms or more; default {@link #FOREVER},
- *     which leaves it to the operating system
- * @param cleanupPolicy {@code cleanup.policy}; default {@link CleanupPolicy#DELETE}. A compacted log rejects new
- *     records without a key.
- * @param tombstoneRetention {@code delete.retention.ms}: how long a record with a null value is kept after its first
- *     compaction, 0 or more; default 24 h. A reader that takes longer to read the log can miss a deletion.
- * @param dirtyRatioMin {@code min.cleanable.dirty.ratio}: the share of uncompacted bytes in the closed segments at
- *     which compaction starts, 0 to 1; default 0.5
- * @param compactionLagMin {@code min.compaction.lag.ms}: how long a record is exempt from compaction after this node
- *     stored it; default 0
- * @param compactionLagMax {@code max.compaction.lag.ms}: the time after which a record's segment is rolled and
- *     compacted regardless of the dirty ratio, at least 1 ms and {@code compactionLagMin}; default {@link #FOREVER}
+ * <p>The manual's page {@code docs/reference/log-settings.md} gives the meaning, default and range of each setting.
+ *
  * @param explicitSettings the names of the stored settings that were set, in a builder or as constructor arguments.
  *     {@link #equals} ignores it.
- * @param onCorruption what an open does about corruption; a broker's replica ignores it
- * @param remote the archive of a standalone log; default {@link RemoteConfig#OFF}
  */
 public record LogConfig(
         int segmentBytes,
@@ -111,8 +77,6 @@ public record LogConfig(
     /** Maximum size of one preallocation. */
     public static final int EXTENT_BYTES_MAX = 1 << 30;
 
-    private static final Duration TOMBSTONE_RETENTION_DEFAULT = Duration.ofDays(1);
-    private static final double DIRTY_RATIO_DEFAULT = 0.5;
     private static final Set<String> STORED = Set.of(
             "retentionAge",
             "retentionBytes",
@@ -137,27 +101,26 @@ public record LogConfig(
      */
     public LogConfig {
         final List<String> problems = new ArrayList<>();
-        check(problems, "segmentBytes", segmentBytes, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX);
-        check(problems, "indexIntervalBytes", indexIntervalBytes, 1, Integer.MAX_VALUE);
-        check(problems, "indexBytes", indexBytes, INDEX_BYTES_MIN, Integer.MAX_VALUE);
-        check(problems, "batchBytesMax", batchBytesMax, BatchDescriptor.HEADER_LENGTH, Integer.MAX_VALUE);
-        check(problems, "extentBytes", extentBytes, EXTENT_BYTES_MIN, EXTENT_BYTES_MAX);
-        check(problems, "timestampDifferenceMax", timestampDifferenceMax, Duration.ZERO);
-        check(problems, "segmentAge", segmentAge, Duration.ofMillis(1));
-        check(problems, "retentionAge", retentionAge, Duration.ZERO);
-        check(problems, "retentionBytes", retentionBytes, 0, UNLIMITED);
-        check(problems, "flushRecords", flushRecords, 1, UNLIMITED);
-        check(problems, "flushInterval", flushInterval, Duration.ofMillis(1));
+        LogSetting.SEGMENT_BYTES.check(segmentBytes, problems);
+        LogSetting.INDEX_INTERVAL_BYTES.check(indexIntervalBytes, problems);
+        LogSetting.INDEX_BYTES.check(indexBytes, problems);
+        LogSetting.BATCH_BYTES_MAX.check(batchBytesMax, problems);
+        LogSetting.EXTENT_BYTES.check(extentBytes, problems);
+        LogSetting.TIMESTAMP_DIFFERENCE_MAX.check(timestampDifferenceMax, problems);
+        LogSetting.SEGMENT_AGE.check(segmentAge, problems);
+        LogSetting.RETENTION_AGE.check(retentionAge, problems);
+        LogSetting.RETENTION_BYTES.check(retentionBytes, problems);
+        LogSetting.FLUSH_RECORDS.check(flushRecords, problems);
+        LogSetting.FLUSH_INTERVAL.check(flushInterval, problems);
         Objects.requireNonNull(timestampType, "timestampType");
         Objects.requireNonNull(durability, "durability");
         Objects.requireNonNull(cleanupPolicy, "cleanupPolicy");
         Objects.requireNonNull(onCorruption, "onCorruption");
-        check(problems, "tombstoneRetention", tombstoneRetention, Duration.ZERO);
-        check(problems, "compactionLagMin", compactionLagMin, Duration.ZERO);
-        check(problems, "compactionLagMax", compactionLagMax, Duration.ofMillis(1));
-        if (Double.isNaN(dirtyRatioMin) || dirtyRatioMin < 0 || dirtyRatioMin > 1) {
-            problems.add("dirtyRatioMin=" + dirtyRatioMin + " is outside 0 to 1");
-        }
+        LogSetting.TOMBSTONE_RETENTION.check(tombstoneRetention, problems);
+        LogSetting.COMPACTION_LAG_MIN.check(compactionLagMin, problems);
+        LogSetting.COMPACTION_LAG_MAX.check(compactionLagMax, problems);
+        // Double orders -0.0 below 0.0.
+        LogSetting.DIRTY_RATIO_MIN.check(dirtyRatioMin == 0 ? 0.0 : dirtyRatioMin, problems);
         if (compactionLagMin.compareTo(compactionLagMax) > 0) {
             problems.add("compactionLagMin=" + compactionLagMin + " is more than compactionLagMax=" + compactionLagMax);
         }
@@ -253,8 +216,8 @@ public record LogConfig(
                 flushRecords,
                 flushInterval,
                 CleanupPolicy.DELETE,
-                TOMBSTONE_RETENTION_DEFAULT,
-                DIRTY_RATIO_DEFAULT,
+                LogSetting.TOMBSTONE_RETENTION.defaultValue(),
+                LogSetting.DIRTY_RATIO_MIN.defaultValue(),
                 Duration.ZERO,
                 FOREVER,
                 Set.of("retentionAge", "retentionBytes"));
@@ -303,18 +266,6 @@ public record LogConfig(
                 explicitSettings,
                 OnCorruption.FAIL,
                 RemoteConfig.OFF);
-    }
-
-    static void check(List<String> problems, String name, long value, long minimum, long maximum) {
-        if (value < minimum || value > maximum) {
-            problems.add(name + "=" + value + " is outside " + minimum + " to " + maximum);
-        }
-    }
-
-    static void check(List<String> problems, String name, Duration value, Duration minimum) {
-        if (value.compareTo(minimum) < 0 || value.compareTo(FOREVER) > 0) {
-            problems.add(name + "=" + value + " is outside " + minimum + " to " + FOREVER);
-        }
     }
 
     @Override
@@ -393,37 +344,37 @@ public record LogConfig(
         return builder;
     }
 
-    /** A configuration builder; not thread-safe. {@link LogConfig} gives the range and default of each setting. */
+    /** A configuration builder; not thread-safe. */
     public static final class Builder {
-        private int segmentBytes = 1 << 30;
-        private int indexIntervalBytes = 4096;
-        private int indexBytes = 10 << 20;
-        private int batchBytesMax = 1 << 20;
-        private int extentBytes = 8 << 20;
-        private TimestampType timestampType = TimestampType.CREATE_TIME;
-        private Duration timestampDifferenceMax = FOREVER;
-        private Duration segmentAge = Duration.ofDays(7);
-        private Duration retentionAge = Duration.ofDays(7);
-        private long retentionBytes = UNLIMITED;
-        private LogDurability durability = LogDurability.PAGE_CACHE;
-        private long flushRecords = UNLIMITED;
-        private Duration flushInterval = FOREVER;
-        private CleanupPolicy cleanupPolicy = CleanupPolicy.DELETE;
-        private Duration tombstoneRetention = TOMBSTONE_RETENTION_DEFAULT;
-        private double dirtyRatioMin = DIRTY_RATIO_DEFAULT;
-        private Duration compactionLagMin = Duration.ZERO;
-        private Duration compactionLagMax = FOREVER;
+        private int segmentBytes = LogSetting.SEGMENT_BYTES.defaultValue();
+        private int indexIntervalBytes = LogSetting.INDEX_INTERVAL_BYTES.defaultValue();
+        private int indexBytes = LogSetting.INDEX_BYTES.defaultValue();
+        private int batchBytesMax = LogSetting.BATCH_BYTES_MAX.defaultValue();
+        private int extentBytes = LogSetting.EXTENT_BYTES.defaultValue();
+        private TimestampType timestampType = LogSetting.TIMESTAMP_TYPE.defaultValue();
+        private Duration timestampDifferenceMax = LogSetting.TIMESTAMP_DIFFERENCE_MAX.defaultValue();
+        private Duration segmentAge = LogSetting.SEGMENT_AGE.defaultValue();
+        private Duration retentionAge = LogSetting.RETENTION_AGE.defaultValue();
+        private long retentionBytes = LogSetting.RETENTION_BYTES.defaultValue();
+        private LogDurability durability = LogSetting.DURABILITY.defaultValue();
+        private long flushRecords = LogSetting.FLUSH_RECORDS.defaultValue();
+        private Duration flushInterval = LogSetting.FLUSH_INTERVAL.defaultValue();
+        private CleanupPolicy cleanupPolicy = LogSetting.CLEANUP_POLICY.defaultValue();
+        private Duration tombstoneRetention = LogSetting.TOMBSTONE_RETENTION.defaultValue();
+        private double dirtyRatioMin = LogSetting.DIRTY_RATIO_MIN.defaultValue();
+        private Duration compactionLagMin = LogSetting.COMPACTION_LAG_MIN.defaultValue();
+        private Duration compactionLagMax = LogSetting.COMPACTION_LAG_MAX.defaultValue();
 
-        private OnCorruption onCorruption = OnCorruption.FAIL;
+        private OnCorruption onCorruption = LogSetting.ON_CORRUPTION.defaultValue();
         private String location = "";
         private @Nullable ObjectStore store;
-        private Duration localRetentionAge = RemoteConfig.OFF.localRetentionAge();
-        private long localRetentionBytes = RemoteConfig.OFF.localRetentionBytes();
-        private Duration uploadInterval = RemoteConfig.OFF.uploadInterval();
-        private long remoteCacheBytes = RemoteConfig.OFF.remoteCacheBytes();
-        private Duration remoteTimeout = RemoteConfig.OFF.remoteTimeout();
-        private Duration remoteGracePeriod = RemoteConfig.OFF.remoteGracePeriod();
-        private boolean restoreIfEmpty;
+        private Duration localRetentionAge = LogSetting.LOCAL_RETENTION_AGE.defaultValue();
+        private long localRetentionBytes = LogSetting.LOCAL_RETENTION_BYTES.defaultValue();
+        private Duration uploadInterval = LogSetting.UPLOAD_INTERVAL.defaultValue();
+        private long remoteCacheBytes = LogSetting.REMOTE_CACHE_BYTES.defaultValue();
+        private Duration remoteTimeout = LogSetting.REMOTE_TIMEOUT.defaultValue();
+        private Duration remoteGracePeriod = LogSetting.REMOTE_GRACE_PERIOD.defaultValue();
+        private boolean restoreIfEmpty = LogSetting.RESTORE_IF_EMPTY.defaultValue();
         private final Set<String> explicit = new HashSet<>();
 
         private Builder() {}
@@ -553,7 +504,7 @@ public record LogConfig(
             return set("compactionLagMax");
         }
 
-        /** Sets {@link LogConfig#onCorruption()}. The default is to fail. It is not stored with the log. */
+        /** Sets what an open does about corruption. The default is to fail. It is not stored with the log. */
         public Builder onCorruption(OnCorruption action) {
             this.onCorruption = action;
             return this;
@@ -586,37 +537,37 @@ public record LogConfig(
             return remote(objectStore.location());
         }
 
-        /** Sets {@link RemoteConfig#localRetentionAge()}. */
+        /** Sets how long uploaded records stay on the local disk. */
         public Builder localRetentionAge(Duration age) {
             this.localRetentionAge = age;
             return set("localRetentionAge");
         }
 
-        /** Sets {@link RemoteConfig#localRetentionBytes()}. */
+        /** Sets how many bytes of uploaded segments stay on the local disk. */
         public Builder localRetentionBytes(long bytes) {
             this.localRetentionBytes = bytes;
             return set("localRetentionBytes");
         }
 
-        /** Sets {@link RemoteConfig#uploadInterval()}. */
+        /** Sets the time within which an upload starts. */
         public Builder uploadInterval(Duration interval) {
             this.uploadInterval = interval;
             return set("uploadInterval");
         }
 
-        /** Sets {@link RemoteConfig#remoteCacheBytes()}. */
+        /** Sets the size of the cache of downloads. */
         public Builder remoteCacheBytes(long bytes) {
             this.remoteCacheBytes = bytes;
             return set("remoteCacheBytes");
         }
 
-        /** Sets {@link RemoteConfig#remoteTimeout()}. */
+        /** Sets the time limit for a stalled request to the object store. */
         public Builder remoteTimeout(Duration timeout) {
             this.remoteTimeout = timeout;
             return set("remoteTimeout");
         }
 
-        /** Sets {@link RemoteConfig#remoteGracePeriod()}. */
+        /** Sets how long the archive keeps dropped records. */
         public Builder remoteGracePeriod(Duration period) {
             this.remoteGracePeriod = period;
             return set("remoteGracePeriod");

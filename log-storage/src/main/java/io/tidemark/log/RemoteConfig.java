@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.internal.StoreLocation;
+import io.tidemark.log.setting.LogSetting;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,19 +30,10 @@ import org.jspecify.annotations.Nullable;
  * deleted early until the longer one has passed once more. To end it sooner, delete the objects below {@code history/}.
  * The log then deletes the rest within a day.
  *
+ * <p>The manual's page {@code docs/reference/log-settings.md} gives the meaning, default and range of each setting.
+ *
  * @param location a directory or a URI such as {@code s3://bucket/prefix}; empty if the log has no archive
  * @param store the application's own client for the location, which the log does not close; null to open one
- * @param localRetentionAge how long uploaded records also stay on the local disk; default {@link LogConfig#FOREVER},
- *     which leaves it to {@code retentionAge}
- * @param localRetentionBytes size down to which uploaded segments are deleted from the local disk; default {@link
- *     LogConfig#UNLIMITED}, which leaves it to {@code retentionBytes}
- * @param uploadInterval time within which an upload of new records and positions starts, 1 ms or more; default 1 min.
- *     It is about what a restore loses.
- * @param remoteCacheBytes disk space for downloaded records, 0 or more; default 256 MiB
- * @param remoteTimeout how long a request to the store may make no progress, 1 ms or more; default 30 s
- * @param remoteGracePeriod how long the archive keeps what retention, a deletion or compaction has dropped, so that a
- *     copy up to an earlier time has it, 0 or more; default 1 day. A full store ends it early.
- * @param restoreIfEmpty see {@link LogConfig.Builder#restoreIfEmpty}; default false
  */
 public record RemoteConfig(
         String location,
@@ -55,7 +47,13 @@ public record RemoteConfig(
         boolean restoreIfEmpty) {
     /** The defaults, without an archive. */
     public static final RemoteConfig OFF = new RemoteConfig(
-            "", null, LogConfig.FOREVER, LogConfig.UNLIMITED, Duration.ofMinutes(1), 256 << 20, Duration.ofSeconds(30));
+            "",
+            null,
+            LogSetting.LOCAL_RETENTION_AGE.defaultValue(),
+            LogSetting.LOCAL_RETENTION_BYTES.defaultValue(),
+            LogSetting.UPLOAD_INTERVAL.defaultValue(),
+            LogSetting.REMOTE_CACHE_BYTES.defaultValue(),
+            LogSetting.REMOTE_TIMEOUT.defaultValue());
 
     /**
      * Checks the settings, and makes a directory absolute.
@@ -65,12 +63,12 @@ public record RemoteConfig(
     public RemoteConfig {
         location = location.isEmpty() ? location : StoreLocation.normalize(location);
         final List<String> problems = new ArrayList<>();
-        LogConfig.check(problems, "localRetentionAge", localRetentionAge, Duration.ZERO);
-        LogConfig.check(problems, "localRetentionBytes", localRetentionBytes, 0, LogConfig.UNLIMITED);
-        LogConfig.check(problems, "uploadInterval", uploadInterval, Duration.ofMillis(1));
-        LogConfig.check(problems, "remoteCacheBytes", remoteCacheBytes, 0, LogConfig.UNLIMITED);
-        LogConfig.check(problems, "remoteTimeout", remoteTimeout, Duration.ofMillis(1));
-        LogConfig.check(problems, "remoteGracePeriod", remoteGracePeriod, Duration.ZERO);
+        LogSetting.LOCAL_RETENTION_AGE.check(localRetentionAge, problems);
+        LogSetting.LOCAL_RETENTION_BYTES.check(localRetentionBytes, problems);
+        LogSetting.UPLOAD_INTERVAL.check(uploadInterval, problems);
+        LogSetting.REMOTE_CACHE_BYTES.check(remoteCacheBytes, problems);
+        LogSetting.REMOTE_TIMEOUT.check(remoteTimeout, problems);
+        LogSetting.REMOTE_GRACE_PERIOD.check(remoteGracePeriod, problems);
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException("invalid log configuration: " + String.join("; ", problems));
         }
@@ -93,7 +91,7 @@ public record RemoteConfig(
                 uploadInterval,
                 remoteCacheBytes,
                 remoteTimeout,
-                Duration.ofDays(1),
+                LogSetting.REMOTE_GRACE_PERIOD.defaultValue(),
                 false);
     }
 

@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerSetting;
+import io.tidemark.broker.internal.MemoryDefaults;
 import io.tidemark.broker.internal.OutagePolicy;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.internal.UriLogin;

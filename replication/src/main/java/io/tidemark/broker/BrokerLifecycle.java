@@ -2,10 +2,12 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.BrokerMetrics;
+import io.tidemark.broker.internal.BrokerSetting;
 import io.tidemark.broker.internal.ClusterSampler;
 import io.tidemark.broker.internal.DiskCalls;
 import io.tidemark.broker.internal.DiskProbe;
 import io.tidemark.broker.internal.FlushAgent;
+import io.tidemark.broker.internal.MemoryDefaults;
 import io.tidemark.broker.internal.OutagePolicy;
 import io.tidemark.broker.internal.Probes;
 import io.tidemark.broker.internal.ProtocolListener;

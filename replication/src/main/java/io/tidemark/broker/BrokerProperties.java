@@ -1,11 +1,13 @@
 package io.tidemark.broker;
 
-import static io.tidemark.broker.BrokerSetting.parseBoolean;
-import static io.tidemark.broker.BrokerSetting.parseEnum;
-import static io.tidemark.broker.BrokerSetting.parseMillis;
-import static io.tidemark.broker.BrokerSetting.parseTimeLimit;
+import static io.tidemark.broker.internal.BrokerSetting.parseBoolean;
+import static io.tidemark.broker.internal.BrokerSetting.parseEnum;
+import static io.tidemark.broker.internal.BrokerSetting.parseMillis;
+import static io.tidemark.broker.internal.BrokerSetting.parseTimeLimit;
 
 import io.tidemark.broker.GivenProperties.Value;
+import io.tidemark.broker.internal.BrokerSetting;
+import io.tidemark.broker.internal.ConfigProblems;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.log.TimestampType;
@@ -174,36 +176,24 @@ final class BrokerProperties {
             setters.putIfAbsent(name, (builder, text) -> builder.topicDefault(name, text));
         }
         // These keys each set one component of a nested configuration.
-        // Key timestamp.type (Storage): `CREATE_TIME` keeps the producer's timestamp, and `APPEND_TIME` stores the
-        // leader's time. A topic's `message.timestamp.type` overrides it. Use one value on all brokers.
         setters.put(
-                "timestamp.type",
+                BrokerSetting.TIMESTAMP_TYPE.key(),
                 (builder, text) -> builder.timestamps(config -> config.withType(parseEnum(TimestampType.class, text))));
-        // Key timestamp.difference.max.ms (Storage): A batch whose timestamp differs from the leader's clock by more
-        // than this gets the leader's time. It does not apply to a topic that has its own timestamp limit. Use one
-        // value on all brokers.
         setters.put(
-                "timestamp.difference.max.ms",
+                BrokerSetting.TIMESTAMP_DIFFERENCE_MAX.key(),
                 (builder, text) -> builder.timestamps(config -> config.withDifferenceMax(parseTimeLimit(text))));
-        // Key auto.leader.rebalance.enable (Controller): Returns leadership to preferred leaders.
         setters.put(
-                "auto.leader.rebalance.enable",
+                BrokerSetting.AUTO_LEADER_REBALANCE.key(),
                 (builder, text) -> builder.controller(config -> config.withAutoLeaderRebalance(parseBoolean(text))));
-        // Key leader.imbalance.percent (Controller): Leadership is rebalanced when other brokers lead more than this
-        // percentage of the partitions for which a broker is the preferred leader.
         setters.put(
-                "leader.imbalance.percent",
+                BrokerSetting.LEADER_IMBALANCE_PERCENT.key(),
                 (builder, text) ->
                         builder.controller(config -> config.withLeaderImbalancePercent(Integer.parseInt(text))));
-        // Key leader.rebalance.interval.ms (Controller): Time between balance checks.
         setters.put(
-                "leader.rebalance.interval.ms",
+                BrokerSetting.LEADER_REBALANCE_INTERVAL.key(),
                 (builder, text) -> builder.controller(config -> config.withLeaderRebalanceInterval(parseMillis(text))));
-        // Key leader.election.wait.time.ms (Controller): How long the controller waits for a replica with all committed
-        // records before an unclean election. With `recovery.quorum=majority`, also how long it waits for the remaining
-        // replicas before it continues with a majority.
         setters.put(
-                "leader.election.wait.time.ms",
+                BrokerSetting.LEADER_ELECTION_WAIT_TIME.key(),
                 (builder, text) -> builder.controller(config -> config.withLeaderElectionWaitTime(parseMillis(text))));
         return setters;
     }

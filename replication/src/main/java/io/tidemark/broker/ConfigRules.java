@@ -1,5 +1,8 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerSetting;
+import io.tidemark.broker.internal.ConfigProblems;
+import io.tidemark.broker.internal.MemoryDefaults;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.internal.UriLogin;

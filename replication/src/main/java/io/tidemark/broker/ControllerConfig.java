@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerSetting;
+import io.tidemark.broker.internal.ConfigProblems;
 import java.time.Duration;
 
 /**
@@ -23,8 +25,6 @@ public record ControllerConfig(
     public static final ControllerConfig DEFAULT =
             new ControllerConfig(true, 10, Duration.ofSeconds(60), Duration.ofSeconds(10));
 
-    private static final int PERCENT_MAX = 100;
-
     /** Returns a copy with automatic leader rebalancing enabled or disabled. */
     public ControllerConfig withAutoLeaderRebalance(boolean isOn) {
         return new ControllerConfig(isOn, leaderImbalancePercent, leaderRebalanceInterval, leaderElectionWaitTime);
@@ -46,9 +46,9 @@ public record ControllerConfig(
     }
 
     void check(ConfigProblems problems) {
-        problems.checkRange("leaderImbalancePercent", leaderImbalancePercent, 0, PERCENT_MAX);
-        problems.checkDuration(
-                "leaderRebalanceInterval", leaderRebalanceInterval, Duration.ofSeconds(1), Duration.ofDays(1));
-        problems.checkDuration("leaderElectionWaitTime", leaderElectionWaitTime, Duration.ZERO, Duration.ofHours(1));
+        problems.checkRange("leaderImbalancePercent", leaderImbalancePercent, BrokerSetting.LEADER_IMBALANCE_PERCENT);
+        problems.checkRange(
+                "leaderRebalanceInterval", leaderRebalanceInterval, BrokerSetting.LEADER_REBALANCE_INTERVAL);
+        problems.checkRange("leaderElectionWaitTime", leaderElectionWaitTime, BrokerSetting.LEADER_ELECTION_WAIT_TIME);
     }
 }

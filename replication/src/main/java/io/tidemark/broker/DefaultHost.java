@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerSetting;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.MemberHosts;
 import io.tidemark.security.SecurityProtocol;

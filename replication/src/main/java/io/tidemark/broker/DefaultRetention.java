@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerSetting;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.StoreLife;

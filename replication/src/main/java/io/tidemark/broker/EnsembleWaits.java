@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerSetting;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationException;

@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.ConfigProblems;
 import io.tidemark.text.ConfigKeys;
 import java.util.ArrayList;
 import java.util.List;

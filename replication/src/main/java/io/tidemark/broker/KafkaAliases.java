@@ -1,47 +1,16 @@
 package io.tidemark.broker;
 
 import io.tidemark.broker.GivenProperties.Value;
+import io.tidemark.broker.internal.BrokerSetting;
+import io.tidemark.broker.internal.KafkaNames;
 import io.tidemark.text.ConfigKeys;
 import io.tidemark.text.LogText;
 import io.tidemark.text.Unit;
 import java.util.List;
 import java.util.Map;
 
-/** Kafka's names for broker keys with the same meaning. */
+/** Reads broker keys under their {@link KafkaNames}, and converts the values. */
 final class KafkaAliases {
-    /** Each row has an own key, then Kafka's names in order of precedence. */
-    private static final List<List<String>> ROWS =
-            """
-            advertised.host               advertised.host.name
-            batch.bytes.max               message.max.bytes
-            broker.id                     node.id
-            cleaner.memory.bytes          log.cleaner.dedupe.buffer.size
-            cleanup.policy                log.cleanup.policy
-            coordination                  zookeeper.connect
-            data.directory                log.dirs log.dir
-            delete.retention.ms           log.cleaner.delete.retention.ms
-            flush.interval.ms             log.flush.interval.ms log.flush.scheduler.interval.ms
-            host                          host.name
-            index.interval.bytes          log.index.interval.bytes
-            leader.imbalance.percent      leader.imbalance.per.broker.percentage
-            leader.rebalance.interval.ms  leader.imbalance.check.interval.seconds
-            max.compaction.lag.ms         log.cleaner.max.compaction.lag.ms
-            min.cleanable.dirty.ratio     log.cleaner.min.cleanable.ratio
-            min.compaction.lag.ms         log.cleaner.min.compaction.lag.ms
-            min.isr                       min.insync.replicas
-            offsets.retention.ms          offsets.retention.minutes
-            rack                          broker.rack
-            recovery.threads              num.recovery.threads.per.data.dir
-            replica.lag.max.ms            replica.lag.time.max.ms
-            replica.lag.max.records       replica.lag.max.messages
-            retention.bytes               log.retention.bytes
-            retention.ms                  log.retention.ms log.retention.minutes log.retention.hours
-            segment.bytes                 log.segment.bytes
-            segment.ms                    log.roll.ms log.roll.hours
-            session.ttl.ms                zookeeper.session.timeout.ms broker.session.timeout.ms
-            timestamp.type                log.message.timestamp.type
-            """.lines().map(row -> List.of(row.split(" +", -1))).toList();
-
     private static final Map<String, Long> UNIT_MS =
             Map.of("ms", 1L, "seconds", 1000L, "minutes", 60_000L, "hours", 3_600_000L);
     /** 100 years. Kafka's users write the largest number for no limit. */
@@ -52,11 +21,11 @@ final class KafkaAliases {
     private KafkaAliases() {}
 
     static List<String> names() {
-        return ROWS.stream().flatMap(row -> row.stream().skip(1)).toList();
+        return KafkaNames.ROWS.stream().flatMap(row -> row.stream().skip(1)).toList();
     }
 
     static void offer(GivenProperties given) {
-        for (List<String> row : ROWS) {
+        for (List<String> row : KafkaNames.ROWS) {
             given.firstOf(row.subList(1, row.size()))
                     .ifPresent(alias -> given.offer(row.get(0), alias, text -> convert(row.get(0), alias, text)));
         }

@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.broker.GivenProperties.Value;
+import io.tidemark.broker.internal.BrokerSetting;
 import io.tidemark.security.SecurityProtocol;
 import io.tidemark.text.ConfigKeys;
 import java.net.InetAddress;

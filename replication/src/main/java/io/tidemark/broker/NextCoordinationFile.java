@@ -1,5 +1,6 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerSetting;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.coordination.spi.SystemSeam;

@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.broker.internal.DiskCalls;
+import io.tidemark.broker.internal.MemoryDefaults;
 import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.conductor.session.StoreOpener;
 import io.tidemark.fetch.FetchConfig;

@@ -1,5 +1,7 @@
 package io.tidemark.broker;
 
+import io.tidemark.broker.internal.BrokerSetting;
+import io.tidemark.broker.internal.ConfigProblems;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.TimestampType;
 import java.time.Duration;
@@ -27,6 +29,6 @@ public record TimestampConfig(TimestampType type, Duration differenceMax) {
     }
 
     void check(ConfigProblems problems) {
-        problems.checkDuration("timestamps.differenceMax", differenceMax, Duration.ZERO, LogConfig.FOREVER);
+        problems.checkRange("timestamps.differenceMax", differenceMax, BrokerSetting.TIMESTAMP_DIFFERENCE_MAX);
     }
 }

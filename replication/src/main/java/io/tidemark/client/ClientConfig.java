@@ -1,8 +1,8 @@
 package io.tidemark.client;
 
+import io.tidemark.client.internal.ClientSetting;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.security.SecurityConfig;
-import io.tidemark.transport.IdleYield;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -17,15 +17,12 @@ import java.util.TreeSet;
 /**
  * The immutable configuration of a {@link Client}. Create one with {@link #builder()}.
  *
- * @param connectTimeout the maximum time to reach the first broker; default 10 s
- * @param requestTimeout the maximum wait for a reply or an {@link Admin} call; default 30 s
+ * <p>The methods of {@link Builder} describe the settings. The manual's page {@code docs/reference/config.md} has
+ * their keys.
+ *
  * @param coordinationSecurity credentials and TLS settings for looking up brokers in the coordination service; default:
  *     neither
  * @param security the security settings for connections to brokers; default: none
- * @param prefetchBytes the heap for records that the client's consumers have fetched or requested, which one larger
- *     batch may exceed; default: 1/32 of the maximum heap, from 4 to 64 MiB
- * @param idleYield how long the client's thread, and a caller that waits for a send's future, yield before they park:
- *     0 to 1 ms; default 0. For an embedded client, 0 means its broker's setting
  */
 public record ClientConfig(
         Duration connectTimeout,
@@ -34,16 +31,16 @@ public record ClientConfig(
         SecurityConfig security,
         long prefetchBytes,
         Duration idleYield) {
-    private static final long PREFETCH_BYTES_MAX = 1L << 40;
-
     /** Rejects null values and an invalid {@code idleYield}. {@link Builder#build} also checks the other ranges. */
     public ClientConfig {
         Objects.requireNonNull(connectTimeout, "connectTimeout");
         Objects.requireNonNull(requestTimeout, "requestTimeout");
         Objects.requireNonNull(coordinationSecurity, "coordinationSecurity");
         Objects.requireNonNull(security, "security");
-        if (!isIdleYieldInRange(Objects.requireNonNull(idleYield, "idleYield"))) {
-            throw new IllegalArgumentException("ClientConfig: " + idleYieldProblem(idleYield));
+        final List<String> problems = new ArrayList<>();
+        ClientSetting.check(ClientSetting.IDLE_YIELD, Objects.requireNonNull(idleYield, "idleYield"), problems);
+        if (!problems.isEmpty()) {
+            throw new IllegalArgumentException("ClientConfig: " + problems.get(0));
         }
     }
 
@@ -63,25 +60,17 @@ public record ClientConfig(
             Duration requestTimeout,
             CoordinationSecurity coordinationSecurity,
             SecurityConfig security) {
-        this(connectTimeout, requestTimeout, coordinationSecurity, security, defaultPrefetchBytes());
+        this(
+                connectTimeout,
+                requestTimeout,
+                coordinationSecurity,
+                security,
+                ClientSetting.PREFETCH_BYTES.defaultValue());
     }
 
     /** Creates a configuration for brokers without security. */
     public ClientConfig(Duration connectTimeout, Duration requestTimeout, CoordinationSecurity coordinationSecurity) {
         this(connectTimeout, requestTimeout, coordinationSecurity, SecurityConfig.none());
-    }
-
-    private static boolean isIdleYieldInRange(Duration value) {
-        return !value.isNegative() && value.compareTo(IdleYield.MAX) <= 0;
-    }
-
-    private static String idleYieldProblem(Duration value) {
-        return "idleYield=" + value + ", allowed: 0 to 1 ms";
-    }
-
-    /** Small, because a JVM may have many clients. */
-    private static long defaultPrefetchBytes() {
-        return Math.max(4L << 20, Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 32));
     }
 
     /** Returns a builder with default values. */
@@ -98,10 +87,12 @@ public record ClientConfig(
     public static ClientConfig from(Properties properties) {
         final ClientProperties source = new ClientProperties(properties);
         final Builder builder = builder();
-        source.millis("socket.connection.setup.timeout.ms", builder::connectTimeout);
-        source.millis("request.timeout.ms", builder::requestTimeout);
-        source.text("fetch.max.bytes", text -> builder.prefetchBytes(Long.parseLong(text)));
-        source.text("idle.yield.us", text -> builder.idleYield(Duration.of(Long.parseLong(text), ChronoUnit.MICROS)));
+        source.millis(ClientSetting.CONNECT_TIMEOUT.key(), builder::connectTimeout);
+        source.millis(ClientSetting.REQUEST_TIMEOUT.key(), builder::requestTimeout);
+        source.text(ClientSetting.PREFETCH_BYTES.key(), text -> builder.prefetchBytes(Long.parseLong(text)));
+        source.text(
+                ClientSetting.IDLE_YIELD.key(),
+                text -> builder.idleYield(Duration.of(Long.parseLong(text), ChronoUnit.MICROS)));
         final Map<String, String> security = new HashMap<>();
         for (String name : CoordinationSecurity.SETTINGS) {
             source.text("coordination." + name, text -> security.put(name, text));
@@ -124,20 +115,21 @@ public record ClientConfig(
     /** Returns the sorted properties keys that {@link #from} reads. */
     public static Set<String> keys() {
         final Set<String> keys = new TreeSet<>(SecurityConfig.KEYS);
-        keys.addAll(List.of(
-                "socket.connection.setup.timeout.ms", "request.timeout.ms", "fetch.max.bytes", "idle.yield.us"));
+        ClientSetting.all().stream()
+                .filter(setting -> setting.section().equals(ClientSetting.CLIENT))
+                .forEach(setting -> keys.add(setting.key()));
         CoordinationSecurity.SETTINGS.forEach(name -> keys.add("coordination." + name));
         return keys;
     }
 
     /** Builds the configuration. Not thread-safe. */
     public static final class Builder {
-        private Duration connectTimeout = Duration.ofSeconds(10);
-        private Duration requestTimeout = Duration.ofSeconds(30);
+        private Duration connectTimeout = ClientSetting.CONNECT_TIMEOUT.defaultValue();
+        private Duration requestTimeout = ClientSetting.REQUEST_TIMEOUT.defaultValue();
         private CoordinationSecurity coordinationSecurity = CoordinationSecurity.none();
         private SecurityConfig security = SecurityConfig.none();
-        private long prefetchBytes = defaultPrefetchBytes();
-        private Duration idleYield = Duration.ZERO;
+        private long prefetchBytes = ClientSetting.PREFETCH_BYTES.defaultValue();
+        private Duration idleYield = ClientSetting.IDLE_YIELD.defaultValue();
 
         private Builder() {}
 
@@ -199,12 +191,8 @@ public record ClientConfig(
             if (requestTimeout.isNegative() || requestTimeout.isZero()) {
                 problems.add("requestTimeout=" + requestTimeout + ", allowed: above zero");
             }
-            if (prefetchBytes < 0 || prefetchBytes > PREFETCH_BYTES_MAX) {
-                problems.add("prefetchBytes=" + prefetchBytes + ", allowed: 0 to 1 TiB");
-            }
-            if (!isIdleYieldInRange(idleYield)) {
-                problems.add(idleYieldProblem(idleYield));
-            }
+            ClientSetting.check(ClientSetting.PREFETCH_BYTES, prefetchBytes, problems);
+            ClientSetting.check(ClientSetting.IDLE_YIELD, idleYield, problems);
             if (!problems.isEmpty()) {
                 throw new IllegalArgumentException("ClientConfig: " + String.join("; ", problems));
             }

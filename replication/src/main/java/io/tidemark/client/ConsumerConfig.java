@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.client.internal.ClientSetting;
 import io.tidemark.text.LogText;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -16,27 +17,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The immutable configuration of a {@link Consumer}. Create one with {@link #builder()} or {@link #from(Properties)}.
  *
- * @param fetchMaxBytes the maximum bytes per fetch and partition, which a single batch may exceed: 1 KiB to 8 MiB,
- *     default 1 MiB
- * @param fetchMaxWait how long a broker waits for new records before it sends an empty reply: 0 to 1 min, default 500
- *     ms
- * @param maxPollRecords the maximum number of records per poll; default: 500 with a group id, otherwise no limit
- * @param autoOffsetReset where to read when there is no valid position; default {@link OffsetReset#DEFAULT}
- * @param readInPlace whether the handler of an embedded consumer reads the mapped segment instead of a copy of the
- *     batch, and so keeps that segment on disk while it blocks; default false
- * @param groupId the group to join and to commit for, with up to 255 bytes; default: none
- * @param groupInstanceId a name, unique in the group, under which a restarted member gets its partitions back;
- *     default: none
- * @param sessionTimeout how long the group waits for a heartbeat before it removes the member: 100 ms to 30 min,
- *     default 10 s
- * @param heartbeatInterval the time between heartbeats, capped at a third of the session timeout; default 500 ms
- * @param maxPollInterval how long a member may go without polling before it leaves the group; default 5 min
- * @param enableAutoCommit whether {@code poll} and {@code close} commit the records of earlier polls; default false
- * @param autoCommitInterval the time between automatic commits; default 5 s
- * @param readFrom the replica to read from; default {@link ReadFrom#LEADER}
- * @param clientRack the rack that {@link ReadFrom#NEAREST} prefers; default: that of the embedded broker, if any.
- *     A consumer that reads from the leader ignores it, with a warning
- * @param isolationLevel which records of transactions are read; default {@link IsolationLevel#READ_UNCOMMITTED}
+ * <p>The methods of {@link Builder} describe the settings. The manual's page {@code docs/reference/config.md} has
+ * their keys.
  */
 public record ConsumerConfig(
         int fetchMaxBytes,
@@ -188,21 +170,24 @@ public record ConsumerConfig(
         for (OffsetReset policy : OffsetReset.values()) {
             policies.put(policy.name().toLowerCase(Locale.ROOT), policy);
         }
-        source.text("max.partition.fetch.bytes", text -> builder.fetchMaxBytes(Integer.parseInt(text)));
-        source.millis("fetch.max.wait.ms", builder::fetchMaxWait);
-        source.text("max.poll.records", text -> builder.maxPollRecords(Integer.parseInt(text)));
-        source.choice("auto.offset.reset", policies, builder::autoOffsetReset);
-        source.choice("read.in.place", flags, builder::readInPlace);
-        source.text("group.id", builder::groupId);
-        source.text("group.instance.id", builder::groupInstanceId);
-        source.millis("session.timeout.ms", builder::sessionTimeout);
-        source.millis("heartbeat.interval.ms", builder::heartbeatInterval);
-        source.millis("max.poll.interval.ms", builder::maxPollInterval);
-        source.choice("enable.auto.commit", flags, builder::enableAutoCommit);
-        source.millis("auto.commit.interval.ms", builder::autoCommitInterval);
-        source.choice("read.from", Map.of("leader", ReadFrom.LEADER, "nearest", ReadFrom.NEAREST), builder::readFrom);
-        source.text("client.rack", text -> builder.clientRack(text.isEmpty() ? null : text));
-        source.text("isolation.level", text -> builder.isolationLevel(isolationLevelOf(text)));
+        source.text(ClientSetting.FETCH_MAX_BYTES.key(), text -> builder.fetchMaxBytes(Integer.parseInt(text)));
+        source.millis(ClientSetting.FETCH_MAX_WAIT.key(), builder::fetchMaxWait);
+        source.text(ClientSetting.MAX_POLL_RECORDS.key(), text -> builder.maxPollRecords(Integer.parseInt(text)));
+        source.choice(ClientSetting.AUTO_OFFSET_RESET.key(), policies, builder::autoOffsetReset);
+        source.choice(ClientSetting.READ_IN_PLACE.key(), flags, builder::readInPlace);
+        source.text(ClientSetting.GROUP_ID.key(), builder::groupId);
+        source.text(ClientSetting.GROUP_INSTANCE_ID.key(), builder::groupInstanceId);
+        source.millis(ClientSetting.SESSION_TIMEOUT.key(), builder::sessionTimeout);
+        source.millis(ClientSetting.HEARTBEAT_INTERVAL.key(), builder::heartbeatInterval);
+        source.millis(ClientSetting.MAX_POLL_INTERVAL.key(), builder::maxPollInterval);
+        source.choice(ClientSetting.ENABLE_AUTO_COMMIT.key(), flags, builder::enableAutoCommit);
+        source.millis(ClientSetting.AUTO_COMMIT_INTERVAL.key(), builder::autoCommitInterval);
+        source.choice(
+                ClientSetting.READ_FROM.key(),
+                Map.of("leader", ReadFrom.LEADER, "nearest", ReadFrom.NEAREST),
+                builder::readFrom);
+        source.text(ClientSetting.CLIENT_RACK.key(), text -> builder.clientRack(text.isEmpty() ? null : text));
+        source.text(ClientSetting.ISOLATION_LEVEL.key(), text -> builder.isolationLevel(isolationLevelOf(text)));
         return builder.build(source.problems());
     }
 
@@ -223,21 +208,21 @@ public record ConsumerConfig(
 
     /** Builds the configuration. Not thread-safe. */
     public static final class Builder {
-        private int fetchMaxBytes = 1024 * 1024;
-        private Duration fetchMaxWait = Duration.ofMillis(500);
+        private int fetchMaxBytes = ClientSetting.FETCH_MAX_BYTES.defaultValue();
+        private Duration fetchMaxWait = ClientSetting.FETCH_MAX_WAIT.defaultValue();
         private @Nullable Integer maxPollRecords;
-        private OffsetReset autoOffsetReset = OffsetReset.DEFAULT;
-        private boolean readInPlace;
+        private OffsetReset autoOffsetReset = ClientSetting.AUTO_OFFSET_RESET.defaultValue();
+        private boolean readInPlace = ClientSetting.READ_IN_PLACE.defaultValue();
         private @Nullable String groupId;
         private @Nullable String groupInstanceId;
-        private Duration sessionTimeout = Duration.ofSeconds(10);
-        private Duration heartbeatInterval = Duration.ofMillis(500);
-        private Duration maxPollInterval = Duration.ofMinutes(5);
-        private boolean enableAutoCommit;
-        private Duration autoCommitInterval = Duration.ofSeconds(5);
-        private ReadFrom readFrom = ReadFrom.LEADER;
+        private Duration sessionTimeout = ClientSetting.SESSION_TIMEOUT.defaultValue();
+        private Duration heartbeatInterval = ClientSetting.HEARTBEAT_INTERVAL.defaultValue();
+        private Duration maxPollInterval = ClientSetting.MAX_POLL_INTERVAL.defaultValue();
+        private boolean enableAutoCommit = ClientSetting.ENABLE_AUTO_COMMIT.defaultValue();
+        private Duration autoCommitInterval = ClientSetting.AUTO_COMMIT_INTERVAL.defaultValue();
+        private ReadFrom readFrom = ClientSetting.READ_FROM.defaultValue();
         private @Nullable String clientRack;
-        private IsolationLevel isolationLevel = IsolationLevel.READ_UNCOMMITTED;
+        private IsolationLevel isolationLevel = ClientSetting.ISOLATION_LEVEL.defaultValue();
 
         private Builder() {}
 
@@ -367,9 +352,7 @@ public record ConsumerConfig(
         }
 
         private ConsumerConfig build(List<String> problems) {
-            if (fetchMaxBytes < 1024 || fetchMaxBytes > 8 * 1024 * 1024) {
-                problems.add("fetchMaxBytes=" + fetchMaxBytes + ", allowed: 1 KiB to 8 MiB");
-            }
+            ClientSetting.check(ClientSetting.FETCH_MAX_BYTES, fetchMaxBytes, problems);
             if (fetchMaxWait == null || fetchMaxWait.isNegative() || fetchMaxWait.toSeconds() > 60) {
                 problems.add("fetchMaxWait=" + fetchMaxWait + ", allowed: zero to one minute");
             }
@@ -411,11 +394,7 @@ public record ConsumerConfig(
             if (groupId == null && (groupInstanceId != null || enableAutoCommit)) {
                 problems.add("groupId=null, but groupInstanceId and enableAutoCommit need a group");
             }
-            if (sessionTimeout == null
-                    || sessionTimeout.compareTo(Duration.ofMillis(100)) < 0
-                    || sessionTimeout.compareTo(Duration.ofMinutes(30)) > 0) {
-                problems.add("sessionTimeout=" + sessionTimeout + ", allowed: 100 ms to 30 min");
-            }
+            ClientSetting.check(ClientSetting.SESSION_TIMEOUT, sessionTimeout, problems);
             checkPositive("heartbeatInterval", heartbeatInterval, problems);
             checkPositive("maxPollInterval", maxPollInterval, problems);
             checkPositive("autoCommitInterval", autoCommitInterval, problems);

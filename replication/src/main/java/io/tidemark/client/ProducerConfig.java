@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.client.internal.ClientSetting;
 import io.tidemark.log.Compression;
 import io.tidemark.wire.TransactionRequest;
 import java.time.Duration;
@@ -15,28 +16,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The immutable configuration of a {@link Producer}. Create one with {@link #builder()}.
  *
- * @param acks which replicas must have a record before it is acknowledged; default ALL
- * @param deliveryTimeout the maximum time from a send to its completion, including retries; default 2 min
- * @param linger how long a batch waits for more records, capped at half of the delivery timeout; default 0, because
- *     batches also fill while five are in flight
- * @param batchBytes the size of a batch, which a single record may exceed; default 64 KiB. Unless it is set, batches
- *     grow while a partition has a backlog
- * @param bufferBytes the direct memory for incomplete sends; default 32 MiB
- * @param blockTimeout how long a send may block for memory or a topic's first metadata; default 60 s. A send from a
- *     callback never blocks
- * @param idempotent whether retried batches are deduplicated; applies only with acks ALL; default true
- * @param compression the codec, applied in the background; default NONE. A batch that would not shrink is sent
- *     uncompressed. SNAPPY, LZ4 and ZSTD need their libraries on producers, brokers and consumers
- * @param retries how often a failed batch is sent again within the delivery timeout; default {@code Integer.MAX_VALUE}.
- *     Waiting for a leader or a connection does not count
- * @param partitioner selects partitions in place of the key's hash and round-robin; default null
+ * <p>The methods of {@link Builder} describe the settings. The manual's page {@code docs/reference/config.md} has
+ * their keys.
+ *
  * @param batchGrowth whether a partition with a backlog gets batches of up to 16 times {@code batchBytes}; true
  *     unless {@link Builder#batchBytes} was called
- * @param transactionalId the name under which the producer runs transactions, with 1 to 1,024 characters. It needs
- *     idempotence and acks ALL. Opening a producer fences the earlier ones of that name, and aborts their open
- *     transaction; default: none
- * @param transactionTimeout the time after which the brokers abort an open transaction, at most 24 hours; default 60 s.
- *     It counts from the first send, and starts again if the coordinator moves
  */
 public record ProducerConfig(
         Acks acks,
@@ -52,7 +36,6 @@ public record ProducerConfig(
         boolean batchGrowth,
         @Nullable String transactionalId,
         Duration transactionTimeout) {
-    private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(60);
 
     /** Rejects null values. {@link Builder#build} also checks the ranges. */
     public ProducerConfig {
@@ -90,7 +73,7 @@ public record ProducerConfig(
                 partitioner,
                 batchGrowth,
                 null,
-                TRANSACTION_TIMEOUT);
+                ClientSetting.TRANSACTION_TIMEOUT.defaultValue());
     }
 
     /** Creates a configuration without a retry limit, a custom partitioner or batch growth. */
@@ -132,7 +115,7 @@ public record ProducerConfig(
         final ClientProperties source = new ClientProperties(properties);
         final Builder builder = builder();
         source.choice(
-                "acks",
+                ClientSetting.ACKS.key(),
                 Map.of(
                         "0",
                         Acks.NONE,
@@ -147,13 +130,13 @@ public record ProducerConfig(
                         "all",
                         Acks.ALL),
                 builder::acks);
-        source.millis("delivery.timeout.ms", builder::deliveryTimeout);
-        source.millis("linger.ms", builder::linger);
-        source.millis("max.block.ms", builder::blockTimeout);
-        source.text("batch.size", text -> builder.batchBytes(Integer.parseInt(text)));
-        source.text("buffer.memory", text -> builder.bufferBytes(Long.parseLong(text)));
-        source.text("retries", text -> builder.retries(Integer.parseInt(text)));
-        source.choice("enable.idempotence", Map.of("true", true, "false", false), builder::idempotent);
+        source.millis(ClientSetting.DELIVERY_TIMEOUT.key(), builder::deliveryTimeout);
+        source.millis(ClientSetting.LINGER.key(), builder::linger);
+        source.millis(ClientSetting.BLOCK_TIMEOUT.key(), builder::blockTimeout);
+        source.text(ClientSetting.BATCH_BYTES.key(), text -> builder.batchBytes(Integer.parseInt(text)));
+        source.text(ClientSetting.BUFFER_BYTES.key(), text -> builder.bufferBytes(Long.parseLong(text)));
+        source.text(ClientSetting.RETRIES.key(), text -> builder.retries(Integer.parseInt(text)));
+        source.choice(ClientSetting.IDEMPOTENT.key(), Map.of("true", true, "false", false), builder::idempotent);
         final Map<String, Compression> codecs = new HashMap<>();
         for (Compression codec : Compression.values()) {
             codecs.put(codec.name().toLowerCase(Locale.ROOT), codec);
@@ -161,30 +144,31 @@ public record ProducerConfig(
         // Kafka 0.8 also numbered its codecs.
         codecs.putAll(
                 Map.of("0", Compression.NONE, "1", Compression.GZIP, "2", Compression.SNAPPY, "3", Compression.LZ4));
-        source.choice("compression.type", codecs, builder::compression);
-        source.instance("partitioner.class", Partitioner.class, builder::partitioner);
-        source.text("transactional.id", text -> builder.transactionalId(text.isEmpty() ? null : text));
+        source.choice(ClientSetting.COMPRESSION.key(), codecs, builder::compression);
+        source.instance(ClientSetting.PARTITIONER.key(), Partitioner.class, builder::partitioner);
+        source.text(
+                ClientSetting.TRANSACTIONAL_ID.key(), text -> builder.transactionalId(text.isEmpty() ? null : text));
         if (builder.transactionalId != null) {
-            source.millis("transaction.timeout.ms", builder::transactionTimeout);
+            source.millis(ClientSetting.TRANSACTION_TIMEOUT.key(), builder::transactionTimeout);
         }
         return builder.build(source.problems());
     }
 
     /** Builds the configuration. Not thread-safe. */
     public static final class Builder {
-        private Acks acks = Acks.ALL;
-        private Duration deliveryTimeout = Duration.ofMinutes(2);
-        private Duration linger = Duration.ZERO;
-        private int batchBytes = 64 * 1024;
-        private long bufferBytes = 32L * 1024 * 1024;
-        private Duration blockTimeout = Duration.ofSeconds(60);
-        private boolean idempotent = true;
+        private Acks acks = ClientSetting.ACKS.defaultValue();
+        private Duration deliveryTimeout = ClientSetting.DELIVERY_TIMEOUT.defaultValue();
+        private Duration linger = ClientSetting.LINGER.defaultValue();
+        private int batchBytes = ClientSetting.BATCH_BYTES.defaultValue();
+        private long bufferBytes = ClientSetting.BUFFER_BYTES.defaultValue();
+        private Duration blockTimeout = ClientSetting.BLOCK_TIMEOUT.defaultValue();
+        private boolean idempotent = ClientSetting.IDEMPOTENT.defaultValue();
         private boolean batchGrowth = true;
-        private Compression compression = Compression.NONE;
-        private int retries = Integer.MAX_VALUE;
+        private Compression compression = ClientSetting.COMPRESSION.defaultValue();
+        private int retries = ClientSetting.RETRIES.defaultValue();
         private @Nullable Partitioner partitioner;
         private @Nullable String transactionalId;
-        private Duration transactionTimeout = TRANSACTION_TIMEOUT;
+        private Duration transactionTimeout = ClientSetting.TRANSACTION_TIMEOUT.defaultValue();
 
         private Builder() {}
 
@@ -283,9 +267,7 @@ public record ProducerConfig(
             if (linger.isNegative()) {
                 problems.add("linger=" + linger + ", allowed: zero or more");
             }
-            if (batchBytes < 1024 || batchBytes > 8 * 1024 * 1024) {
-                problems.add("batchBytes=" + batchBytes + ", allowed: 1 KiB to 8 MiB");
-            }
+            ClientSetting.check(ClientSetting.BATCH_BYTES, batchBytes, problems);
             if (bufferBytes < batchBytes) {
                 problems.add("bufferBytes=" + bufferBytes + ", allowed: batchBytes or more");
             }
@@ -325,10 +307,7 @@ public record ProducerConfig(
                 problems.add(
                         "acks=" + acks + ", idempotent=" + idempotent + ", but a transactionalId needs ALL and true");
             }
-            if (transactionTimeout.compareTo(Duration.ofMillis(1)) < 0
-                    || transactionTimeout.compareTo(Duration.ofMillis(TransactionRequest.TIMEOUT_MAX_MS)) > 0) {
-                problems.add("transactionTimeout=" + transactionTimeout + ", allowed: 1 ms to 24 h");
-            }
+            ClientSetting.check(ClientSetting.TRANSACTION_TIMEOUT, transactionTimeout, problems);
         }
     }
 }

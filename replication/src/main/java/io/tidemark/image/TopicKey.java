@@ -1,8 +1,12 @@
 package io.tidemark.image;
 
 import io.tidemark.log.Compression;
+import io.tidemark.log.setting.LogSetting;
+import io.tidemark.log.setting.Setting;
+import io.tidemark.log.setting.Setting.Section;
 import io.tidemark.text.LogText;
 import io.tidemark.text.Unit;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -15,7 +19,6 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A topic setting and the values that it accepts. {@link #ALL} includes every topic key of Kafka 3 and 4.
- * The manual is generated from the "Key" comments.
  */
 public final class TopicKey {
     /** Kafka's type of a value. */
@@ -36,67 +39,96 @@ public final class TopicKey {
     private static final Pattern REPLICA = Pattern.compile("[0-9]{1,10}:[0-9]{1,10}");
     private static final Pattern FORMAT_VERSION = Pattern.compile("[0-9](\\.[0-9]{1,2}){1,3}(-IV[0-9])?");
 
+    private static final Section TOPIC = new Section("Topic");
+
+    /** These are fields of a topic's state, so {@link #ALL} does not have them. */
+    private static final List<Setting<?>> STATE_KEYS = List.of(
+            TOPIC.define("min.isr", "")
+                    .defaultInWords("The broker's")
+                    .describedAs("Writes with acks ALL are rejected while the ISR is smaller than this; 1 to the"
+                            + " replication factor"),
+            TOPIC.define("durability", "replicated")
+                    .describedAs("With `fsynced`, acknowledgements with acks ALL wait for an fsync. A change takes"
+                            + " effect when the whole ISR has fsynced the committed records, and `topic describe` then"
+                            + " shows it"));
+
     public static final List<TopicKey> ALL = List.of(
-            // Key cleanup.policy (Topic): `delete` applies retention, `compact` keeps the last record of each key,
-            // `compact,delete` does both, and `none` leaves deletion to `deleteRecords`.
-            new TopicKey(TopicConfig.CLEANUP_POLICY, Type.LIST, TopicKey::policy),
-            // Key retention.ms (Topic): How long records are kept; -1 for no limit. Default: The broker's.
-            whole(TopicConfig.RETENTION_MS, -1),
-            // Key retention.bytes (Topic): The oldest segment of a partition is deleted if the others still have this
-            // many bytes; negative for no limit. Default: The broker's.
-            whole(TopicConfig.RETENTION_BYTES, Long.MIN_VALUE),
-            // Key delete.retention.ms (Topic): Minimum time for which compaction keeps a tombstone.
-            whole(TopicConfig.DELETE_RETENTION_MS, 0),
-            // Key min.cleanable.dirty.ratio (Topic): Share of the closed segments that must be uncompacted before
-            // compaction starts; 0 to 1.
-            new TopicKey(TopicConfig.MIN_CLEANABLE_DIRTY_RATIO, Type.DOUBLE, TopicKey::ratio),
-            // Key min.compaction.lag.ms (Topic): Minimum age of a record before it is compacted.
-            whole(TopicConfig.MIN_COMPACTION_LAG_MS, 0),
-            // Key max.compaction.lag.ms (Topic): Age at which a record is compacted regardless of the ratio. Must not
-            // be below the minimum lag.
-            timeLimit(TopicConfig.MAX_COMPACTION_LAG_MS),
-            // Key segment.bytes (Topic): Size of new segments. The size in effect is 1024 to 2147418112. A larger batch
-            // gets its own segment. Default: The broker's.
-            integer(TopicConfig.SEGMENT_BYTES, 14, Integer.MAX_VALUE),
-            // Key internal.segment.bytes (Topic): Kafka's key for tests, which overrides `segment.bytes`. Default:
-            // None.
-            integer(TopicConfig.INTERNAL_SEGMENT_BYTES, 1, Integer.MAX_VALUE),
-            // Key segment.ms (Topic): Age at which the active segment is closed; -1 for no limit.
-            timeLimit(TopicConfig.SEGMENT_MS),
-            // Key unclean.leader.election.enable (Topic): Lets any replica lead a partition that has no eligible
-            // leader. This can lose committed records.
-            flag(TopicConfig.UNCLEAN_ELECTION),
-            // Key recovery.quorum (Topic): How many replicas of an `fsynced` partition must return after a power
-            // failure before it gets a leader: `all` or `majority`.
-            choice(TopicConfig.RECOVERY_QUORUM, TopicConfig.ALL, TopicConfig.MAJORITY),
-            // Key min.isr (Topic): Writes with acks ALL are rejected while the ISR is smaller than this; 1 to the
-            // replication factor. Default: The broker's.
-            // Key min.insync.replicas (Topic): Sets `min.isr`. A value above the number of replicas means that all
-            // replicas must be in sync. Default: The broker's `min.isr`.
-            integer(TopicConfig.MIN_INSYNC_REPLICAS, 1, Integer.MAX_VALUE),
-            // Key durability (Topic): With `fsynced`, acknowledgements with acks ALL wait for an fsync. A change takes
-            // effect when the whole ISR has fsynced the committed records, and `topic describe` then shows it. Default:
-            // `replicated`.
-            // Key flush.messages (Topic): Any count below 2147483647 sets `durability=fsynced`. Other counts set
-            // `durability=replicated`. Default: No limit.
-            whole(TopicConfig.FLUSH_MESSAGES, 1),
-            // Key flush.ms (Topic): Time after which each replica fsyncs new records in the background.
-            // Acknowledgements do not wait for it. Default: The broker's `flush.interval.ms`.
-            whole(TopicConfig.FLUSH_MS, 0),
-            // Key max.message.bytes (Topic): Largest new batch, after compression and with its header. A value above 15
-            // MiB is treated as 15 MiB. Default: The broker's `batch.bytes.max`.
-            integer(TopicConfig.MAX_MESSAGE_BYTES, 0, Integer.MAX_VALUE),
-            // Key message.timestamp.type (Topic): `CreateTime` keeps the producer's time, and `LogAppendTime` stores
-            // the leader's. Default: The broker's `timestamp.type`.
-            choice(TopicConfig.TIMESTAMP_TYPE, TopicConfig.CREATE_TIME, TopicConfig.LOG_APPEND_TIME),
-            // Key message.timestamp.before.max.ms, message.timestamp.after.max.ms (Topic): With `CreateTime`, a batch
-            // is rejected if a record's timestamp is more than this behind, or ahead of, the leader's clock. Default:
-            // No limit.
-            whole(TopicConfig.TIMESTAMP_BEFORE_MAX_MS, 0),
-            whole(TopicConfig.TIMESTAMP_AFTER_MAX_MS, 0),
-            // Key message.timestamp.difference.max.ms (Topic): Kafka 3's key for both directions. It applies in each
-            // direction that has no limit of its own. Default: No limit.
-            whole(TopicConfig.TIMESTAMP_DIFFERENCE_MAX_MS, 0),
+            new TopicKey(TopicConfig.CLEANUP_POLICY, Type.LIST, TopicKey::policy)
+                    .withDefault(TopicConfig.DELETE)
+                    .describedAs("`delete` applies retention, `compact` keeps the last record of each key,"
+                            + " `compact,delete` does both, and `none` leaves deletion to `deleteRecords`"),
+            whole(TopicConfig.RETENTION_MS, -1)
+                    .defaultInWords("The broker's")
+                    .describedAs("How long records are kept; -1 for no limit"),
+            whole(TopicConfig.RETENTION_BYTES, Long.MIN_VALUE)
+                    .defaultInWords("The broker's")
+                    .describedAs(
+                            "The oldest segment of a partition is deleted if the others still have this many bytes;"
+                                    + " negative for no limit"),
+            whole(TopicConfig.DELETE_RETENTION_MS, 0)
+                    .withDefault(LogSetting.TOMBSTONE_RETENTION.defaultValue())
+                    .describedAs("Minimum time for which compaction keeps a tombstone"),
+            new TopicKey(TopicConfig.MIN_CLEANABLE_DIRTY_RATIO, Type.DOUBLE, TopicKey::ratio)
+                    .withDefault(LogSetting.DIRTY_RATIO_MIN.defaultValue())
+                    .describedAs(
+                            "Share of the closed segments that must be uncompacted before compaction starts; 0 to 1"),
+            whole(TopicConfig.MIN_COMPACTION_LAG_MS, 0)
+                    .withDefault(LogSetting.COMPACTION_LAG_MIN.defaultValue())
+                    .describedAs("Minimum age of a record before it is compacted"),
+            timeLimit(TopicConfig.MAX_COMPACTION_LAG_MS)
+                    .withDefault(LogSetting.COMPACTION_LAG_MAX.defaultValue())
+                    .describedAs("Age at which a record is compacted regardless of the ratio. Must not be below the"
+                            + " minimum lag"),
+            integer(TopicConfig.SEGMENT_BYTES, 14, Integer.MAX_VALUE)
+                    .defaultInWords("The broker's")
+                    .describedAs("Size of new segments. The size in effect is 1 KiB to just under 2 GiB. A larger batch"
+                            + " gets its own segment"),
+            integer(TopicConfig.INTERNAL_SEGMENT_BYTES, 1, Integer.MAX_VALUE)
+                    .describedAs("Kafka's key for tests, which overrides `segment.bytes`"),
+            timeLimit(TopicConfig.SEGMENT_MS)
+                    .withDefault(LogSetting.SEGMENT_AGE.defaultValue())
+                    .describedAs("Age at which the active segment is closed; -1 for no limit"),
+            flag(TopicConfig.UNCLEAN_ELECTION)
+                    .withDefault(false)
+                    .describedAs(
+                            "Lets any replica lead a partition that has no eligible leader. This can lose committed"
+                                    + " records"),
+            choice(TopicConfig.RECOVERY_QUORUM, TopicConfig.ALL, TopicConfig.MAJORITY)
+                    .withDefault(TopicConfig.ALL)
+                    .describedAs("How many replicas of an `fsynced` partition must return after a power failure before"
+                            + " it gets a leader: `all` or `majority`"),
+            integer(TopicConfig.MIN_INSYNC_REPLICAS, 1, Integer.MAX_VALUE)
+                    .defaultInWords("The broker's `min.isr`")
+                    .describedAs("Sets `min.isr`. A value above the number of replicas means that all replicas must be"
+                            + " in sync"),
+            whole(TopicConfig.FLUSH_MESSAGES, 1)
+                    .defaultInWords("No limit")
+                    .describedAs("Any count below 2147483647 sets `durability=fsynced`. Other counts set"
+                            + " `durability=replicated`"),
+            whole(TopicConfig.FLUSH_MS, 0)
+                    .defaultInWords("The broker's `flush.interval.ms`")
+                    .describedAs("Time after which each replica fsyncs new records in the background. Acknowledgements"
+                            + " do not wait for it"),
+            integer(TopicConfig.MAX_MESSAGE_BYTES, 0, Integer.MAX_VALUE)
+                    .defaultInWords("The broker's `batch.bytes.max`")
+                    .describedAs("Largest new batch, after compression and with its header. A value above 15 MiB is"
+                            + " treated as 15 MiB"),
+            choice(TopicConfig.TIMESTAMP_TYPE, TopicConfig.CREATE_TIME, TopicConfig.LOG_APPEND_TIME)
+                    .defaultInWords("The broker's `timestamp.type`")
+                    .describedAs("`CreateTime` keeps the producer's time, and `LogAppendTime` stores the leader's"),
+            whole(TopicConfig.TIMESTAMP_BEFORE_MAX_MS, 0)
+                    .defaultInWords("No limit")
+                    .describedAs("With `CreateTime`, a batch is rejected if a record's timestamp is more than this"
+                            + " behind the leader's clock"),
+            whole(TopicConfig.TIMESTAMP_AFTER_MAX_MS, 0)
+                    .defaultInWords("No limit")
+                    .describedAs(
+                            "With `CreateTime`, a batch is rejected if a record's timestamp is more than this ahead"
+                                    + " of the leader's clock"),
+            whole(TopicConfig.TIMESTAMP_DIFFERENCE_MAX_MS, 0)
+                    .defaultInWords("No limit")
+                    .describedAs("Kafka 3's key for both directions. It applies in each direction that has no limit of"
+                            + " its own"),
             choice("compression.type", "producer", "uncompressed", "gzip", "snappy", "lz4", "zstd")
                     .storedOnly("producer"),
             new TopicKey(
@@ -129,7 +161,7 @@ public final class TopicKey {
     private static final Map<String, TopicKey> BY_NAME =
             ALL.stream().collect(Collectors.toUnmodifiableMap(TopicKey::name, key -> key));
 
-    private final String name;
+    private final Setting<?> setting;
     private final Type type;
     /** Maps the name and a text to the normal form of the value. */
     private final BinaryOperator<String> parser;
@@ -138,12 +170,16 @@ public final class TopicKey {
     private final @Nullable String kafkaDefault;
 
     private TopicKey(String name, Type type, BinaryOperator<String> parser) {
-        this(name, type, parser, true, null);
+        this(TOPIC.define(name, ""), type, parser, true, null);
     }
 
     private TopicKey(
-            String name, Type type, BinaryOperator<String> parser, boolean hasEffect, @Nullable String kafkaDefault) {
-        this.name = name;
+            Setting<?> setting,
+            Type type,
+            BinaryOperator<String> parser,
+            boolean hasEffect,
+            @Nullable String kafkaDefault) {
+        this.setting = setting;
         this.type = type;
         this.parser = parser;
         this.hasEffect = hasEffect;
@@ -154,8 +190,15 @@ public final class TopicKey {
         return Optional.ofNullable(BY_NAME.get(name));
     }
 
+    /** Returns the definitions of the keys that have an effect. */
+    public static List<Setting<?>> settings() {
+        List<Setting<?>> settings = new ArrayList<>(STATE_KEYS);
+        ALL.stream().filter(TopicKey::hasEffect).forEach(key -> settings.add(key.setting));
+        return settings;
+    }
+
     public String name() {
-        return name;
+        return setting.key();
     }
 
     public Type type() {
@@ -178,11 +221,24 @@ public final class TopicKey {
      * @throws IllegalArgumentException if the value is malformed, out of range, or cannot be honoured
      */
     public String parse(String text) {
-        return parser.apply(name, text.strip());
+        return parser.apply(name(), text.strip());
+    }
+
+    private TopicKey withDefault(Object value) {
+        return new TopicKey(
+                TOPIC.define(name(), value).describedAs(setting.description()), type, parser, hasEffect, kafkaDefault);
+    }
+
+    private TopicKey defaultInWords(String rule) {
+        return new TopicKey(setting.defaultInWords(rule), type, parser, hasEffect, kafkaDefault);
+    }
+
+    private TopicKey describedAs(String text) {
+        return new TopicKey(setting.describedAs(text), type, parser, hasEffect, kafkaDefault);
     }
 
     private TopicKey storedOnly(@Nullable String byDefault) {
-        return new TopicKey(name, type, parser, false, byDefault);
+        return new TopicKey(setting, type, parser, false, byDefault);
     }
 
     private static TopicKey whole(String key, long first) {

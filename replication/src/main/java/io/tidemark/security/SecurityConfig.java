@@ -2,8 +2,10 @@ package io.tidemark.security;
 
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
+import io.tidemark.security.internal.JaasConfig;
 import io.tidemark.security.internal.PlainLogin;
 import io.tidemark.security.internal.ScramHash;
+import io.tidemark.security.internal.SecuritySetting;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -27,7 +29,7 @@ public final class SecurityConfig {
     /** The properties keys that {@link #from} reads. */
     public static final Set<String> KEYS = SecuritySetting.parsers().keySet();
 
-    private static final List<String> TLS_VERSIONS = List.of("TLSv1.3", "TLSv1.2");
+    private static final List<String> TLS_VERSIONS = SecuritySetting.TLS_VERSIONS.defaultValue();
     private static final List<String> MECHANISMS =
             List.of(ScramHash.SHA_256.mechanism(), ScramHash.SHA_512.mechanism(), PlainLogin.MECHANISM);
 
@@ -100,7 +102,7 @@ public final class SecurityConfig {
 
     /** Returns whether a broker with a key store also accepts plaintext. */
     public boolean allowPlaintext() {
-        return SecuritySetting.ALLOW_PLAINTEXT.get(values).orElse(false);
+        return SecuritySetting.ALLOW_PLAINTEXT.getOrDefault(values);
     }
 
     /** Returns the file with this side's certificate chain and private key. */
@@ -145,17 +147,17 @@ public final class SecurityConfig {
 
     /** Returns whether a broker asks its peers for a certificate. */
     public ClientAuth clientAuth() {
-        return SecuritySetting.CLIENT_AUTH.get(values).orElse(ClientAuth.NONE);
+        return SecuritySetting.CLIENT_AUTH.getOrDefault(values);
     }
 
     /** Returns whether a broker's certificate must name the host that was connected to. */
     public boolean verifyHostname() {
-        return SecuritySetting.VERIFY_HOSTNAME.get(values).orElse(true);
+        return SecuritySetting.VERIFY_HOSTNAME.getOrDefault(values);
     }
 
     /** Returns the enabled TLS versions. */
     public List<String> tlsVersions() {
-        return SecuritySetting.TLS_VERSIONS.get(values).orElse(TLS_VERSIONS);
+        return SecuritySetting.TLS_VERSIONS.getOrDefault(values);
     }
 
     /** Returns the enabled cipher suites, in order of preference. */
@@ -184,7 +186,7 @@ public final class SecurityConfig {
 
     /** Returns the SASL mechanisms of a broker's Kafka port. It offers PLAIN only on TLS connections. */
     public List<String> enabledMechanisms() {
-        return SecuritySetting.ENABLED_MECHANISMS.get(values).orElse(MECHANISMS);
+        return SecuritySetting.ENABLED_MECHANISMS.getOrDefault(values);
     }
 
     /** Returns whether a broker accepts peers that have neither a login nor a client certificate. */
@@ -196,7 +198,7 @@ public final class SecurityConfig {
 
     /** Returns how often the configured files are checked for changes. */
     public Duration reloadInterval() {
-        return SecuritySetting.RELOAD_INTERVAL.get(values).orElse(Duration.ofSeconds(1));
+        return SecuritySetting.RELOAD_INTERVAL.getOrDefault(values);
     }
 
     private void checkLogin(List<String> problems) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.broker.internal.BrokerSetting;
 import io.tidemark.broker.internal.OutagePolicy;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Credentials;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.broker.internal.MemoryDefaults;
 import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.transport.NettyTransport;

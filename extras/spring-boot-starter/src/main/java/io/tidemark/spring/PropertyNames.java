@@ -3,8 +3,11 @@ package io.tidemark.spring;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.coordination.CoordinationSecurity;
+import io.tidemark.log.setting.Setting;
+import io.tidemark.log.setting.Setting.Section;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.text.Spelling;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -65,34 +68,67 @@ final class PropertyNames {
         }
     }
 
-    // Key tidemark.enabled (Spring Boot): False turns the starter off. Default: true.
-    static final ConfigKey ENABLED = new ConfigKey(Target.STARTER, "enabled");
-    // Key tidemark.broker-enabled (Spring Boot): False starts no broker, even if broker keys are set. Default: On if a
-    // broker key is set.
-    static final ConfigKey BROKER_ENABLED = new ConfigKey(Target.STARTER, "broker.enabled");
-    // Key tidemark.listener-temporary-errors (Spring Boot): The errors of listener methods that use no attempt:
-    // `outages` of a data store, `transient` for the list of release 0.6, or `none`. Default: `outages`.
-    static final ConfigKey TEMPORARY_ERRORS = new ConfigKey(Target.STARTER, "listener.temporary.errors");
-    // Key tidemark.machine-name (Spring Boot): Replicates the `StateMachine` bean under this name. Default: None.
-    static final ConfigKey MACHINE_NAME = new ConfigKey(Target.STARTER, "machine.name");
-    // Key tidemark.machine-strict-results (Spring Boot): True makes the state machine's host unhealthy if its results
-    // differ from those of other hosts. Default: false.
-    static final ConfigKey MACHINE_STRICT_RESULTS = new ConfigKey(Target.STARTER, "machine.strict.results");
-    // Key tidemark.outbox.name (Spring Boot): Creates the `TidemarkOutbox` bean. All instances of a service use the
-    // same name. Default: None.
-    static final ConfigKey OUTBOX_NAME = new ConfigKey(Target.STARTER, "outbox.name");
-    // Key tidemark.inbox.retention (Spring Boot): How long a listener with an inbox remembers a record, with the unit
-    // `s`, `m`, `h` or `d`. Default: `14d`.
-    static final ConfigKey INBOX_RETENTION = new ConfigKey(Target.STARTER, "inbox.retention");
-    // Key tidemark.client.bootstrap-servers (Spring Boot): Broker addresses, or a coordination URI. The start fails if
-    // no broker replies, unless the embedded broker is `FENCED`, or there are addresses and an outbox.
-    // Default: The embedded broker.
-    static final ConfigKey BOOTSTRAP_SERVERS = new ConfigKey(Target.CLIENT, "bootstrap.servers");
+    private static final Section SPRING_BOOT = new Section("Spring Boot");
+    /** Filled during class initialization, and never changed afterwards. */
+    private static final List<Setting<?>> SETTINGS = new ArrayList<>();
 
-    // Key management.health.tidemark.enabled (Spring Boot): False removes the health indicator, and makes
-    // `management.health.tidemark.readiness.enabled` default to false. Default: true.
-    // Key management.health.tidemark.readiness.enabled (Spring Boot): True makes the application's readiness follow the
-    // broker at all times. False makes it independent of the broker. Default: Only until the first catch-up.
+    static final ConfigKey ENABLED = add(
+            Target.STARTER, SPRING_BOOT.define("tidemark.enabled", true).describedAs("False turns the starter off"));
+    static final ConfigKey BROKER_ENABLED = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.broker-enabled", "")
+                    .defaultInWords("On if a broker key is set")
+                    .describedAs("False starts no broker, even if broker keys are set"));
+    static final ConfigKey TEMPORARY_ERRORS = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.listener-temporary-errors", "outages")
+                    .describedAs("The errors of listener methods that use no attempt: `outages` of a data store,"
+                            + " `transient` for the list of release 0.6, or `none`"));
+    static final ConfigKey MACHINE_NAME = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.machine-name", "")
+                    .describedAs("Replicates the `StateMachine` bean under this name"));
+    static final ConfigKey MACHINE_STRICT_RESULTS = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.machine-strict-results", false)
+                    .describedAs("True makes the state machine's host unhealthy if its results differ from those of"
+                            + " other hosts"));
+    static final ConfigKey OUTBOX_NAME = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.outbox.name", "")
+                    .describedAs("Creates the `TidemarkOutbox` bean. All instances of a service use the same name"));
+    static final ConfigKey INBOX_RETENTION = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.inbox.retention", "14d")
+                    .describedAs("How long a listener with an inbox remembers a record, with the unit `s`, `m`, `h` or"
+                            + " `d`"));
+    static final ConfigKey BOOTSTRAP_SERVERS = add(
+            Target.CLIENT,
+            SPRING_BOOT
+                    .define("tidemark.client.bootstrap-servers", "")
+                    .defaultInWords("The embedded broker")
+                    .describedAs("Broker addresses, or a coordination URI. The start fails if no broker replies, unless"
+                            + " the embedded broker is `FENCED`, or there are addresses and an outbox"));
+
+    // The actuator configuration reads these.
+    static {
+        SETTINGS.add(SPRING_BOOT
+                .define("management.health.tidemark.enabled", true)
+                .describedAs("False removes the health indicator, and makes"
+                        + " `management.health.tidemark.readiness.enabled` default to false"));
+        SETTINGS.add(SPRING_BOOT
+                .define("management.health.tidemark.readiness.enabled", "")
+                .defaultInWords("Only until the first catch-up")
+                .describedAs("True makes the application's readiness follow the broker at all times. False makes it"
+                        + " independent of the broker"));
+    }
+
     static final String PREFIX = "tidemark";
 
     private static final Pattern IGNORED = Pattern.compile("[^a-z0-9]+");
@@ -110,6 +146,17 @@ final class PropertyNames {
             .collect(Collectors.toUnmodifiableMap(key -> letters(key.property()), Function.identity()));
 
     private PropertyNames() {}
+
+    private static ConfigKey add(Target target, Setting<?> property) {
+        SETTINGS.add(property);
+        String prefix = new ConfigKey(target, "").property();
+        return new ConfigKey(target, property.key().substring(prefix.length()).replace('-', '.'));
+    }
+
+    /** Returns the definitions of the properties that the starter adds. */
+    static List<Setting<?>> settings() {
+        return List.copyOf(SETTINGS);
+    }
 
     static Collection<ConfigKey> all() {
         return KEYS.values();

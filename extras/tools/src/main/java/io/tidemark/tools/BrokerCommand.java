@@ -34,6 +34,7 @@ import picocli.CommandLine.Option;
 /** {@code tidemark broker}: runs a broker until it receives a signal or fails. */
 @Command(
         name = "broker",
+        resourceBundle = "io.tidemark.tools.cli.BrokerKeyHelp",
         description = {
             "Runs a broker until SIGTERM or Ctrl-C, then shuts it down cleanly. Exits with 1 if the broker fails.",
             "Prints one line when it has started: ready broker=ID address=HOST:PORT [http=HOST:PORT]"
@@ -53,66 +54,40 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
     private static final Pattern JAAS_ENV_PASSWORD =
             Pattern.compile("\\spassword\\s*=\\s*([\"']?)" + ENV_REFERENCE.pattern() + "\\1[\\s;]");
 
-    @Option(names = "--id", paramLabel = "ID", description = "The broker id, unique in the cluster.")
+    @Option(names = "--id", paramLabel = "ID", description = "${bundle:broker.id}")
     private @Nullable Integer id;
 
-    @Option(names = "--data", paramLabel = "DIR", description = "The data directory; created if missing.")
+    @Option(names = "--data", paramLabel = "DIR", description = "${bundle:data.directory}")
     private @Nullable Path data;
 
-    @Option(
-            names = "--coordination",
-            paramLabel = "URI",
-            description =
-                    "The coordination service: zk://HOST:PORT[,HOST:PORT]/PATH, etcd://HOST:PORT[,HOST:PORT]/PATH,"
-                            + " postgresql://HOST[,HOST]/DATABASE/CLUSTER,"
-                            + " zk+embedded://H1:PORT,H2:PORT,H3:PORT/PATH to run ZooKeeper in brokers 1 to 3,"
-                            + " or local: for a single node that keeps its metadata in --data.")
+    @Option(names = "--coordination", paramLabel = "URI", description = "${bundle:coordination}")
     private @Nullable String coordination;
 
     @Mixin
     private SecurityOptions security = new SecurityOptions();
 
-    @Option(
-            names = "--host",
-            paramLabel = "HOST",
-            description = "The address to listen on (default: 127.0.0.1, or the host of its zk+embedded member).")
+    @Option(names = "--host", paramLabel = "HOST", description = "${bundle:host}")
     private @Nullable String host;
 
-    @Option(
-            names = "--advertised-host",
-            paramLabel = "HOST",
-            description = "The address that clients and other brokers connect to (default: --host).")
+    @Option(names = "--advertised-host", paramLabel = "HOST", description = "${bundle:advertised.host}")
     private @Nullable String advertisedHost;
 
-    @Option(
-            names = "--advertised-port",
-            paramLabel = "PORT",
-            description = "The port that clients and other brokers connect to (default: the bound port).")
+    @Option(names = "--advertised-port", paramLabel = "PORT", description = "${bundle:advertised.port}")
     private @Nullable Integer advertisedPort;
 
-    @Option(names = "--port", paramLabel = "PORT", description = "The TCP port (default: the system chooses one).")
+    @Option(names = "--port", paramLabel = "PORT", description = "${bundle:port}")
     private @Nullable Integer port;
 
-    @Option(
-            names = "--kafka-port",
-            paramLabel = "PORT",
-            description = "Also serve Kafka clients, on this port; 0 lets the system choose one (default: off).")
+    @Option(names = "--kafka-port", paramLabel = "PORT", description = "${bundle:kafka.port}")
     private @Nullable Integer kafkaPort;
 
-    @Option(names = "--rack", paramLabel = "NAME", description = "The broker's rack; replicas are spread across racks.")
+    @Option(names = "--rack", paramLabel = "NAME", description = "${bundle:rack}")
     private @Nullable String rack;
 
-    @Option(
-            names = "--http",
-            paramLabel = "HOST:PORT",
-            description = "Serve a read-only status page, /metrics, /health, /ready and /api/cluster (default: off).")
+    @Option(names = "--http", paramLabel = "HOST:PORT", description = "${bundle:http.listen}")
     private @Nullable String http;
 
-    @Option(
-            names = "--on-coordination-loss",
-            paramLabel = "POLICY",
-            description = "How leaders behave while the coordination service is unreachable: CONTINUE_SAFE "
-                    + "(default), CONTINUE_ACKS_ALL or STOP. Use the same value on all brokers.")
+    @Option(names = "--on-coordination-loss", paramLabel = "POLICY", description = "${bundle:on.coordination.loss}")
     private @Nullable String onCoordinationLoss;
 
     @Option(

@@ -54,6 +54,16 @@ final class HelpTest {
     }
 
     @Test
+    void shouldDescribeTheBrokersOptionsAsTheirKeys() {
+        String help = parser("broker").getSubcommands().get("broker").getUsageMessage(Ansi.OFF);
+
+        assertTrue(help.replaceAll("\\s+", " ").contains("Range: -1 to 65535. Default: -1."), help);
+        // picocli prints this for an unknown key.
+        assertFalse(help.contains("null"), help);
+        assertFalse(help.contains("--exit-with-parent"), help);
+    }
+
+    @Test
     void shouldAcceptHelpAndVersionAsCommands() {
         CommandLine root = parser();
         Map.of(

@@ -10,7 +10,7 @@
  * <li>{@code ProtocolListener} is the interface that the Kafka module implements.
  * </ul>
  *
- * <p><b>A new broker setting</b> is declared in {@code broker.BrokerSetting}, and {@code BrokerAgents} passes it to the
+ * <p><b>A new broker setting</b> is declared in {@code BrokerSetting}, and {@code BrokerAgents} passes it to the
  * agent that uses it. For a new topic setting or admin request, see {@code io.tidemark.conductor}. A topic setting's
  * default is shown by {@code http.TopicSettings} on the status page, and by {@code ConfigCatalog} to Kafka clients.
  *

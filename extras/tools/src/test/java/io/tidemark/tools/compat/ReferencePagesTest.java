@@ -19,28 +19,25 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares the generated parts of the manual and the starter's metadata with the code, or writes them again. */
+/** Compares the generated parts of the manual with the code, or writes them again. */
 final class ReferencePagesTest {
     private static final Path ROOT = Path.of("../..");
     private static final String REGENERATE = "tidemark.regenerate";
-    private static final Pattern BLOCK = Pattern.compile("(?s)<!--generated:(\\S+)-->.*?<!--end-->");
+    /** The starter is not on this class path, so its StarterMetadataTest writes its table. */
+    private static final Pattern BLOCK = Pattern.compile("(?s)<!--generated:(?!spring-boot-->)(\\S+?)-->.*?<!--end-->");
 
     private final List<String> stale = new ArrayList<>();
 
     @Test
     @Tag("slow")
     void shouldMatchTheCode(@TempDir Path directory) throws Exception {
-        List<DescribedKey> keys = KeyComments.read(ROOT);
-
-        comparePage("docs/reference/config.md", KeyTables.generate(keys));
+        comparePage("docs/reference/config.md", KeyTables.ofKeys());
+        comparePage("docs/reference/log-settings.md", KeyTables.ofLog());
         comparePage("docs/reference/metrics.md", MetricTables.generate(directory));
         comparePage("docs/reference/cli.md", CommandTables.generate());
         List<String> api =
                 ApiPackages.signatures(file -> !file.contains("-tests.jar") && !file.contains("/test-classes/"));
         compare("docs/reference/api.txt", String.join("\n", api) + "\n");
-        compare(
-                "extras/spring-boot-starter/src/main/resources/META-INF/spring-configuration-metadata.json",
-                StarterMetadata.generate(keys));
 
         assertEquals(List.of(), stale, "files are stale; run ./verify --test ReferencePagesTest -D" + REGENERATE);
     }

@@ -1,4 +1,4 @@
-package io.tidemark.security;
+package io.tidemark.security.internal;
 
 import io.tidemark.coordination.Secret;
 import java.io.IOException;
@@ -12,13 +12,13 @@ import java.util.Set;
 import java.util.function.Function;
 
 /** Parses Kafka's {@code sasl.jaas.config} for the SCRAM login module. Errors never quote the value. */
-record JaasConfig(String username, Secret password) {
+public record JaasConfig(String username, Secret password) {
 
     private static final String MODULE = "org.apache.kafka.common.security.scram.ScramLoginModule";
     private static final Set<String> FLAGS = Set.of("required", "requisite", "sufficient", "optional");
 
     /** Returns the login, or throws {@link IllegalArgumentException}. */
-    static JaasConfig parse(String text, Function<String, Secret> secrets) {
+    public static JaasConfig parse(String text, Function<String, Secret> secrets) {
         StreamTokenizer tokens = new StreamTokenizer(new StringReader(text));
         tokens.resetSyntax();
         tokens.whitespaceChars(0, ' ');

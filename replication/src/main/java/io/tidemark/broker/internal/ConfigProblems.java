@@ -1,33 +1,28 @@
-package io.tidemark.broker;
+package io.tidemark.broker.internal;
 
+import io.tidemark.log.setting.Setting;
 import io.tidemark.text.LogText;
 import io.tidemark.transport.http.HttpAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Collects configuration errors so that one exception reports them all. */
-final class ConfigProblems {
+public final class ConfigProblems {
 
     private final List<String> problems = new ArrayList<>();
 
-    void add(String problem) {
+    public void add(String problem) {
         problems.add(problem);
     }
 
-    void checkRange(String name, long value, long min, long max) {
-        if (value < min || value > max) {
-            problems.add(name + " must be between " + min + " and " + max + ": " + name + "=" + value);
+    public <T> void checkRange(String name, T value, Setting<T> setting) {
+        Setting.Range<T> range = setting.range();
+        if (range != null && !range.contains(value)) {
+            problems.add(name + " must be between " + range.min() + " and " + range.max() + ": " + name + "=" + value);
         }
     }
 
-    void checkDuration(String name, Duration value, Duration min, Duration max) {
-        if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
-            problems.add(name + " must be between " + min + " and " + max + ": " + name + "=" + value);
-        }
-    }
-
-    void checkHttpListen(String address) {
+    public void checkHttpListen(String address) {
         try {
             if (!address.isEmpty()) {
                 HttpAddress.parse(address);
@@ -37,11 +32,11 @@ final class ConfigProblems {
         }
     }
 
-    List<String> list() {
+    public List<String> list() {
         return List.copyOf(problems);
     }
 
-    void throwIfAny() {
+    public void throwIfAny() {
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException(
                     "invalid broker configuration: " + LogText.escape(String.join("; ", problems)));

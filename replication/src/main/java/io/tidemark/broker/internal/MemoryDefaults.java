@@ -1,13 +1,12 @@
-package io.tidemark.broker;
+package io.tidemark.broker.internal;
 
-import io.tidemark.broker.internal.MemoryShare;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.transport.NettyTransport;
 
 /** Derives the defaults of the memory settings from {@code memory.bytes}. */
-final class MemoryDefaults {
-    static final long MEMORY_BYTES_MIN = 16L << 20;
+public final class MemoryDefaults {
+    public static final long MEMORY_BYTES_MIN = 16L << 20;
 
     private static final long BYTES_PER_CONNECTION = 4 * 1024;
     private static final long BYTES_PER_TLS_CONNECTION = 12 * 1024;
@@ -25,33 +24,33 @@ final class MemoryDefaults {
 
     private MemoryDefaults() {}
 
-    static long memoryBytes() {
+    public static long memoryBytes() {
         return memoryBytes(Runtime.getRuntime().maxMemory(), NettyTransport.directMemoryMax());
     }
 
     /** Only requests and replies use direct memory, each at most a quarter of its limit. */
-    static long memoryBytes(long heapBytes, long directBytes) {
+    public static long memoryBytes(long heapBytes, long directBytes) {
         return Math.max(MEMORY_BYTES_MIN, 2 * Math.min(heapBytes / 4, directBytes));
     }
 
-    static long bytesPerConnection(SecurityConfig security) {
+    public static long bytesPerConnection(SecurityConfig security) {
         return security.keyStore().isPresent() ? BYTES_PER_TLS_CONNECTION : BYTES_PER_CONNECTION;
     }
 
     /** Also leaves descriptors for logs and the host. */
-    static int connectionsMax(long memoryBytes, SecurityConfig security) {
+    public static int connectionsMax(long memoryBytes, SecurityConfig security) {
         long byMemory = MemoryShare.CONNECTIONS.of(memoryBytes) / bytesPerConnection(security);
         return (int) Math.min(Integer.MAX_VALUE, Math.min(byMemory, SystemFileSystem.openFilesMax() / 4));
     }
 
     /** Requests from the Kafka port wait in direct memory. */
-    static long requestBytes(long memoryBytes) {
+    public static long requestBytes(long memoryBytes) {
         long byDirectMemory = Math.max(1 << 20, NettyTransport.directMemoryMax() / 4);
         return Math.min(Math.min(REQUEST_BYTES_MAX, byDirectMemory), MemoryShare.REQUESTS.of(memoryBytes));
     }
 
     /** Most of it can be direct memory, which requests, logs and the host need too. */
-    static long replyBytes(long memoryBytes, int lanes) {
+    public static long replyBytes(long memoryBytes, int lanes) {
         long share = MemoryShare.REPLIES.of(memoryBytes);
         return Math.min(share - workingBytes(memoryBytes, lanes), NettyTransport.directMemoryMax() / 4);
     }
@@ -60,25 +59,25 @@ final class MemoryDefaults {
      * Returns what is set aside for the lanes' codecs and for compaction's buffers. Those cannot wait for memory, so it
      * is taken from the replies, which can.
      */
-    static long workingBytes(long memoryBytes, int lanes) {
+    public static long workingBytes(long memoryBytes, int lanes) {
         long needed = lanes * CODEC_BYTES_PER_LANE + COMPACTION_BUFFER_BYTES;
         return Math.min(needed, MemoryShare.REPLIES.of(memoryBytes) / 10 * 3);
     }
 
-    static long groupBytes(long memoryBytes) {
+    public static long groupBytes(long memoryBytes) {
         return MemoryShare.GROUPS.of(memoryBytes);
     }
 
-    static long transactionalIdBytes(long memoryBytes) {
+    public static long transactionalIdBytes(long memoryBytes) {
         return MemoryShare.TRANSACTIONAL_IDS.of(memoryBytes);
     }
 
-    static int cleanerBytes(long memoryBytes) {
+    public static int cleanerBytes(long memoryBytes) {
         return (int) Math.min(CLEANER_BYTES_MAX, MemoryShare.CLEANER.of(memoryBytes));
     }
 
     /** Each thread may take 256 KiB of direct memory, and all together an eighth of its limit. */
-    static int recoveryThreads(long memoryBytes) {
+    public static int recoveryThreads(long memoryBytes) {
         long threads = Math.min(memoryBytes, NettyTransport.directMemoryMax() / 2) / BYTES_PER_RECOVERY_THREAD;
         return (int) Math.max(RECOVERY_THREADS_MIN, Math.min(RECOVERY_THREADS_MAX, threads));
     }
