@@ -58,7 +58,7 @@ class StructureTest {
             "checkpoint",
             "segment",
             "layout",
-            "values io format codec thread retention",
+            "values io format codec thread retention setting",
             "memory");
 
     /** The other classes of the API package are values. */
