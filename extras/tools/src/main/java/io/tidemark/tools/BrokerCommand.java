@@ -102,7 +102,6 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
 
     @Option(
             names = "--exit-with-parent",
-            hidden = true,
             description = "Shut down when standard input closes because the parent process has exited.")
     private boolean exitWithParent;
 

@@ -27,9 +27,7 @@ final class OptionHeadings {
     }
 
     private static String render(Help help) {
-        List<OptionSpec> options = help.commandSpec().options().stream()
-                .filter(option -> !option.hidden())
-                .toList();
+        List<OptionSpec> options = help.commandSpec().options();
         List<OptionSpec> security = options.stream()
                 .filter(option -> SECURITY.matcher(option.longestName()).matches())
                 .toList();

@@ -60,7 +60,6 @@ final class HelpTest {
         assertTrue(help.replaceAll("\\s+", " ").contains("Range: -1 to 65535. Default: -1."), help);
         // picocli prints this for an unknown key.
         assertFalse(help.contains("null"), help);
-        assertFalse(help.contains("--exit-with-parent"), help);
     }
 
     @Test
