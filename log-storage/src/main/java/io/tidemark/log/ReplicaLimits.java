@@ -10,6 +10,7 @@ import org.jetbrains.annotations.ApiStatus;
  * <p>Meant for Tidemark's own code. Instead, give {@code openReplica} a plain {@link LongSupplier}.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public interface ReplicaLimits extends LongSupplier {
     /** Returns what the retention limit would be if no transaction were open. */
     long committedOffset();

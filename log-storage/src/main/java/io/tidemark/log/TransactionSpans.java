@@ -14,6 +14,7 @@ import org.jetbrains.annotations.ApiStatus;
  * <p>Meant for Tidemark's own code. Instead, use a consumer with {@code IsolationLevel.READ_COMMITTED}.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class TransactionSpans {
     /** The number of no span. */
     public static final int NONE = -1;

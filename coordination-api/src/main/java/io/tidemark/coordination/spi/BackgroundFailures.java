@@ -10,6 +10,7 @@ import org.slf4j.LoggerFactory;
  * <p>Meant for Tidemark's own code. Instead, use a logger of your own.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class BackgroundFailures {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundFailures.class);
 

@@ -29,6 +29,7 @@ import org.jetbrains.annotations.ApiStatus;
  * <p>Meant for Tidemark's own code. Instead, use {@code FileChannel.force} and {@code Files.move}.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class DurableFiles {
     /** Whether this JVM runs on Windows. */
     public static final boolean IS_WINDOWS = File.separatorChar == '\\';

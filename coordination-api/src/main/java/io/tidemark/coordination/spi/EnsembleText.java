@@ -16,6 +16,7 @@ import org.jetbrains.annotations.ApiStatus;
  * <p>Meant for Tidemark's own code. Instead, use the accessors of {@link EnsembleMember}.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class EnsembleText {
     /** Where the leader of an embedded ensemble stores the members. No move or export copies it. */
     public static final Key KEY = Key.of("/ensemble_members");

@@ -8,6 +8,7 @@ import org.jetbrains.annotations.ApiStatus;
  * <p>Meant for Tidemark's own code. Instead, use {@link Class#forName(String)}.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class LibraryClasses {
     /** ZooKeeper sets this, which changes every TLS server of the host. */
     private static final String RENEGOTIATION = "jdk.tls.rejectClientInitiatedRenegotiation";

@@ -15,6 +15,7 @@ import org.jetbrains.annotations.ApiStatus;
  * <p>Meant for Tidemark's own code. Instead, use {@code LocalStore} to open a directory.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class LocalUri {
     private static final String PREFIX = "local:";
 

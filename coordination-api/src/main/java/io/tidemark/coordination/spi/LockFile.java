@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Meant for Tidemark's own code. Instead, use {@code FileChannel.tryLock}.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class LockFile implements Closeable {
     private @Nullable AsynchronousFileChannel guard;
     private @Nullable AsynchronousFileChannel channel;

@@ -10,6 +10,7 @@ import org.jetbrains.annotations.ApiStatus;
  * <p>Meant for Tidemark's own code. Instead, use a backoff of your own.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class RetryPause {
     private static final long PAUSE_NS_MAX = 2_000_000_000L;
     private static final int GROWTH_DIVISOR = 8;

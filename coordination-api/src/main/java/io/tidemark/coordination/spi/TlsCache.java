@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
  * <p>Meant for Tidemark's own code. Instead, use {@link TlsMaterial#read}.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class TlsCache {
     private static final Logger LOG = LoggerFactory.getLogger(TlsCache.class);
 

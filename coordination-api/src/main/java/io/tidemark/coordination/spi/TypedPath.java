@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
  * <p>Meant for Tidemark's own code. Instead, use {@link java.nio.file.Path#of}.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class TypedPath {
     static final boolean IS_WINDOWS = File.separatorChar == '\\';
 

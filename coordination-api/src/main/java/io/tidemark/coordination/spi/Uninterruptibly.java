@@ -11,6 +11,7 @@ import org.jetbrains.annotations.ApiStatus;
  * <p>Meant for Tidemark's own code. Instead, use the timed waits of {@code java.util.concurrent}.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class Uninterruptibly {
     private Uninterruptibly() {}
 

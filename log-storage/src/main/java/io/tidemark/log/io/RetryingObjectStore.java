@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Meant for Tidemark's own code. Instead, give the log the plain {@link ObjectStore}.
  */
 @ApiStatus.Internal
+@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class RetryingObjectStore implements ObjectStore {
     private static final int FEW_ATTEMPTS = 3;
     private static final long BRIEF_NS = MILLISECONDS.toNanos(2_500);
