@@ -10,11 +10,9 @@ import org.springframework.boot.logging.LoggingSystem;
 final class ZooKeeperLogging {
     private static final String ZOOKEEPER = "org.apache.zookeeper";
 
-    /** These log an error with a stack trace whenever another member stops. */
-    private static final List<String> SILENCED = List.of(
-            ZOOKEEPER + ".ClientCnxnSocketNetty",
-            ZOOKEEPER + ".server.quorum.LearnerHandler",
-            ZOOKEEPER + ".server.quorum.Learner");
+    /** These log an error with a stack trace for a failed connection, which ZooKeeper then tries again. */
+    private static final List<String> SILENCED =
+            List.of(ZOOKEEPER + ".ClientCnxnSocketNetty", ZOOKEEPER + ".server.quorum.Learner");
 
     private ZooKeeperLogging() {}
 

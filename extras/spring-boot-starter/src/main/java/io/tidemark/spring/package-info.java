@@ -28,7 +28,7 @@
  * machines wait in the background. A send blocks for up to {@code max.block.ms}, and then throws.
  *
  * <p><b>Logging.</b> With a ZooKeeper URI, the starter sets {@code org.apache.zookeeper} to ERROR, and turns off the
- * loggers that print a stack trace whenever a server stops. It leaves a logger alone if the application has set a level
+ * loggers that print a stack trace for a failed connection. It leaves a logger alone if the application has set a level
  * for it or for a package above it, or if the root level is neither INFO nor WARN.
  *
  * <p><b>Ahead-of-time builds.</b> These fix the set of beans. If the broker's keys are known only at run time, build

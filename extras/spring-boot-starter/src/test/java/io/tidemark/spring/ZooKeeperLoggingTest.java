@@ -16,7 +16,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 final class ZooKeeperLoggingTest {
     private static final String ZOOKEEPER = "org.apache.zookeeper";
-    private static final String HANDLER = ZOOKEEPER + ".server.quorum.LearnerHandler";
+    private static final String LEARNER = ZOOKEEPER + ".server.quorum.Learner";
 
     private final Map<String, LogLevel> levels = new HashMap<>(Map.of("ROOT", LogLevel.INFO));
     private final LoggingSystem logging = new LoggingSystem() {
@@ -44,13 +44,13 @@ final class ZooKeeperLoggingTest {
         "org.apache.zookeeper.server, INFO,  ERROR,"
     })
     void shouldSetOnlyLevelsThatTheApplicationLeftOpen(
-            String logger, LogLevel chosen, LogLevel ofZooKeeper, LogLevel ofHandler) {
+            String logger, LogLevel chosen, LogLevel ofZooKeeper, LogLevel ofLearner) {
         levels.put(logger, chosen);
 
         ZooKeeperLogging.applyDefaults(logging, "zk+embedded://h1,h2,h3/t");
 
         assertEquals(ofZooKeeper, levels.get(ZOOKEEPER));
-        assertEquals(ofHandler, levels.get(HANDLER));
+        assertEquals(ofLearner, levels.get(LEARNER));
     }
 
     // This class path has no ZooKeeper back end, so the start ends after the levels are set.

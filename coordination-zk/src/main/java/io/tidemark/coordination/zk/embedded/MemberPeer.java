@@ -211,6 +211,10 @@ final class MemberPeer extends QuorumPeer implements Peer {
     void close() throws IOException, InterruptedException {
         greeters.forEach(Greeter::close);
         membership.detach();
+        if (leads()) {
+            // ZooKeeper does this last. A follower that it has disconnected would hear that it leads, and try to join.
+            getElectionAlg().shutdown();
+        }
         shutdown();
         join(TimeUnit.SECONDS.toMillis(5));
         if (tlsPort != null) {
@@ -348,6 +352,15 @@ final class MemberPeer extends QuorumPeer implements Peer {
         } catch (IOException failed) {
             onFailure.accept(addresses.cannotBind(own.quorumPort(), failed));
             throw failed;
+        }
+    }
+
+    /** A follower calls this once for each connection, when its leader has accepted it. */
+    @Override
+    public void setLeaderAddressAndId(@Nullable MultipleAddresses address, long serverId) {
+        super.setLeaderAddressAndId(address, serverId);
+        if (address != null && follower != null) {
+            QuorumStreams.install(follower);
         }
     }
 

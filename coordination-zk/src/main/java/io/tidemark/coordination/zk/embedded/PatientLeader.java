@@ -1,10 +1,12 @@
 package io.tidemark.coordination.zk.embedded;
 
 import java.io.IOException;
+import java.net.Socket;
 import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.server.persistence.FileTxnSnapLog;
 import org.apache.zookeeper.server.quorum.Leader;
 import org.apache.zookeeper.server.quorum.LeaderZooKeeperServer;
+import org.apache.zookeeper.server.quorum.LearnerHandler;
 import org.apache.zookeeper.server.quorum.QuorumPeer;
 
 /**
@@ -23,5 +25,12 @@ final class PatientLeader extends Leader {
     @Override
     public int syncTimeout() {
         return peer.getTickTime() * peer.getInitLimit();
+    }
+
+    /** The handler's thread calls this after it has read the first packet, and before it writes one. */
+    @Override
+    public void registerLearnerHandlerBean(LearnerHandler handler, Socket socket) {
+        QuorumStreams.install(handler);
+        super.registerLearnerHandlerBean(handler, socket);
     }
 }

@@ -63,7 +63,7 @@ final class PeerPorts extends QuorumCnxManager {
                         "startConnection",
                         List.of(Socket.class, Long.class),
                         this,
-                        socket,
+                        new QuorumStreams.ElectionSocket(socket),
                         serverId);
                 socket = null;
             }
@@ -100,7 +100,7 @@ final class PeerPorts extends QuorumCnxManager {
                         "handleConnection",
                         List.of(Socket.class, DataInputStream.class),
                         this,
-                        socket,
+                        new QuorumStreams.ElectionSocket(socket),
                         input);
                 return;
             }

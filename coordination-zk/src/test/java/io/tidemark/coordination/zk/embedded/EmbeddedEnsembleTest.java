@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -95,6 +96,25 @@ class EmbeddedEnsembleTest {
             ensemble.stop(2);
             assertEquals(List.of(), ensemble.threads(2));
             assertFalse(ensemble.failure.isDone());
+        }
+    }
+
+    @Test
+    void shouldLogNoErrorInARollingRestart() {
+        try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {
+            ensemble.up(1, 2, 3);
+            Runnable rollingRestart = () -> List.of(1, 2, 3).forEach(id -> {
+                ensemble.stop(id);
+                ensemble.up(id);
+                Await.until(
+                        () -> "all members to serve",
+                        () -> Stream.of(1, 2, 3)
+                                .allMatch(each -> ensemble.greeting(each).servingMs() >= 0));
+            });
+            List<String> errors = ensemble.errorsDuring(rollingRestart);
+            // These members return during the election, so a follower can choose a leader that then does not win.
+            errors.removeIf(error -> error.contains(".Learner: "));
+            assertEquals(List.of(), errors);
         }
     }
 

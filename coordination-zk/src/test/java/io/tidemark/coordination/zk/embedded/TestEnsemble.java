@@ -3,6 +3,10 @@ package io.tidemark.coordination.zk.embedded;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
@@ -25,8 +29,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 
 /** Embedded members on free loopback ports of this JVM. */
 final class TestEnsemble implements AutoCloseable {
@@ -139,6 +145,30 @@ final class TestEnsemble implements AutoCloseable {
                 .filter(thread -> thread.getThreadGroup() instanceof MemberThreads group
                         && group.getName().equals(name(id)))
                 .toList();
+    }
+
+    /** Returns the errors that the members' threads log during an action. */
+    List<String> errorsDuring(Runnable action) {
+        List<String> groups = running.keySet().stream().map(this::name).toList();
+        List<String> errors = new CopyOnWriteArrayList<>();
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                String group = Thread.currentThread().getThreadGroup().getName();
+                if (event.getLevel().equals(Level.ERROR) && groups.contains(group)) {
+                    errors.add(event.getLoggerName() + ": " + event.getFormattedMessage());
+                }
+            }
+        };
+        Logger logger = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+        appender.start();
+        logger.addAppender(appender);
+        try {
+            action.run();
+        } finally {
+            logger.detachAppender(appender);
+        }
+        return errors;
     }
 
     private String name(int id) {
