@@ -13,6 +13,8 @@ import io.tidemark.tools.system.Machine;
 
 /** The two services of {@code --swap}, and the live moves from the first to the second and back. */
 final class StoreSwap implements CoordinationService {
+    private static final int DRY_RUNS_MAX = 6;
+
     private final Ensemble.Backend home;
     private final SendLedger sent;
     private final ProgressPrinter printer;
@@ -49,6 +51,7 @@ final class StoreSwap implements CoordinationService {
      * @param watch watches the first service
      */
     Result run(PacedLoad load, ClusterWatch watch) {
+        awaitDryRun();
         int warmUp = load.warmUp();
         int epochsBefore = leaderEpochs(watch);
         long controllerEpoch = watch.controllerEpoch();
@@ -61,10 +64,28 @@ final class StoreSwap implements CoordinationService {
         return new Result(sent.acknowledged() - warmUp, gapMillis, leaderEpochs(watch) - epochsBefore);
     }
 
+    /**
+     * A broker's first request to the second service loads that client library, which takes seconds of CPU time. With
+     * all brokers on one busy machine, the request can time out, and that would abort a move.
+     */
+    private void awaitDryRun() {
+        for (int run = 1; ; run++) {
+            try {
+                moveLive(first, second, MigrationOptions.defaults().withDryRun(true));
+                return;
+            } catch (CommandFailure failure) {
+                if (run == DRY_RUNS_MAX) {
+                    throw failure;
+                }
+                printer.step("waiting", "for all brokers to reach %s", name(second));
+            }
+        }
+    }
+
     /** Returns the longest wait for an acknowledgement, in milliseconds. */
     private long move(String from, String to, PacedLoad load) {
         int acknowledgedBefore = sent.acknowledged();
-        long gapMillis = load.during("the move to " + to, () -> moveLive(from, to));
+        long gapMillis = load.during("the move to " + to, () -> moveLive(from, to, MigrationOptions.defaults()));
         printer.step(
                 "moved",
                 "the metadata from %s to %s while %,d records were acknowledged; longest wait %,d ms",
@@ -75,11 +96,11 @@ final class StoreSwap implements CoordinationService {
         return gapMillis;
     }
 
-    private void moveLive(String from, String to) {
+    private void moveLive(String from, String to, MigrationOptions options) {
         CoordinationConfig config = CoordinationConfig.builder().build();
         try (MetadataStore source = MetadataStore.open(from, config);
                 MetadataStore target = MetadataStore.open(to, config)) {
-            MetadataMigration.moveLive(source, target, MigrationOptions.defaults());
+            MetadataMigration.moveLive(source, target, options);
         } catch (MigrationException e) {
             throw new CommandFailure("the move to " + name(to) + " failed: " + e.getMessage(), e);
         }
