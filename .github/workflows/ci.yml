@@ -22,6 +22,10 @@ concurrency:
 
 jobs:
   verify:
+    strategy:
+      fail-fast: false
+      matrix:
+        jdk: [17, 25]
     runs-on: ubuntu-latest
     # As root on Debian, ./verify installs what it needs, and the tests that mount file systems can run.
     container:
@@ -42,6 +46,10 @@ jobs:
           # --long builds the previous release from its commit.
           fetch-depth: 0
           persist-credentials: false
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: ${{ matrix.jdk }}
       - name: Install micromamba, with which ./verify installs the S3 server
         uses: mamba-org/setup-micromamba@v2
         with:
@@ -49,13 +57,17 @@ jobs:
       - uses: actions/cache@v4
         with:
           path: /root/.m2/repository
-          key: maven-${{ hashFiles('**/pom.xml') }}
+          key: maven-${{ matrix.jdk }}-${{ hashFiles('**/pom.xml') }}
           restore-keys: maven-
-      - run: .ci/run ${{ (github.event_name == 'schedule' || inputs.long) && '--long' || '' }}
+      - if: matrix.jdk == 17
+        run: .ci/run ${{ (github.event_name == 'schedule' || inputs.long) && '--long' || '' }}
+      # Without the linters, because each JDK has other warnings.
+      - if: matrix.jdk != 17
+        run: ./verify
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: test-reports
+          name: test-reports-${{ matrix.jdk }}
           path: |
             target/verify-*.log
             **/target/*-reports/
