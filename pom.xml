@@ -88,6 +88,8 @@
     <test.extras.skip>${skipTests}</test.extras.skip>
     <!-- Marking the relocated packages takes seconds, so only the profile dist does it. -->
     <mark-internal.skip>true</mark-internal.skip>
+    <!-- The same for listing the licenses of other projects. -->
+    <third-party.phase>none</third-party.phase>
     <!-- Skips all integration tests. -->
     <invoker.skip>${test.extras.skip}</invoker.skip>
     <!-- Skips only the projects in src/it, which Maven builds as a user would. -->
@@ -552,6 +554,31 @@
     </dependency>
   </dependencies>
   <build>
+    <!-- A module that has its own list must repeat the license. -->
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+        <targetPath>META-INF</targetPath>
+      </resource>
+    </resources>
+    <testResources>
+      <testResource>
+        <directory>src/test/resources</directory>
+      </testResource>
+      <testResource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+        <targetPath>META-INF</targetPath>
+      </testResource>
+    </testResources>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -675,6 +702,29 @@
                   <argument>${project.build.directory}/${project.build.finalName}.jar</argument>
                 </arguments>
               </configuration>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
+          <!-- For a module that ships code of other projects. It reads their POMs. Later versions need Maven 3.9. -->
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>license-maven-plugin</artifactId>
+          <version>2.7.1</version>
+          <configuration>
+            <outputDirectory>${project.build.outputDirectory}/META-INF</outputDirectory>
+            <addOutputDirectoryAsResourceDir>false</addOutputDirectoryAsResourceDir>
+            <fileTemplate>${maven.multiModuleProjectDirectory}/.mvn/third-party.ftl</fileTemplate>
+            <excludedScopes>test,provided</excludedScopes>
+            <failOnMissing>true</failOnMissing>
+            <force>true</force>
+            <useRepositoryMissingFiles>false</useRepositoryMissingFiles>
+          </configuration>
+          <executions>
+            <execution>
+              <phase>${third-party.phase}</phase>
+              <goals>
+                <goal>add-third-party</goal>
+              </goals>
             </execution>
           </executions>
         </plugin>
@@ -1095,9 +1145,34 @@
       </activation>
       <properties>
         <mark-internal.skip>false</mark-internal.skip>
+        <third-party.phase>prepare-package</third-party.phase>
       </properties>
       <build>
         <plugins>
+          <plugin>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>javadoc-license</id>
+                <phase>prepare-package</phase>
+                <goals>
+                  <goal>copy-resources</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/reports/apidocs</outputDirectory>
+                  <resources>
+                    <resource>
+                      <directory>${maven.multiModuleProjectDirectory}</directory>
+                      <includes>
+                        <include>LICENSE</include>
+                      </includes>
+                      <targetPath>META-INF</targetPath>
+                    </resource>
+                  </resources>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <artifactId>maven-source-plugin</artifactId>
             <executions>

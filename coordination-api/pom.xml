@@ -34,6 +34,7 @@
       <testResource>
         <directory>${project.build.outputDirectory}</directory>
         <includes>
+          <include>META-INF/LICENSE</include>
           <include>${fixtures}</include>
         </includes>
       </testResource>
@@ -58,6 +59,7 @@
             <configuration>
               <classifier>fixtures</classifier>
               <includes>
+                <include>META-INF/LICENSE</include>
                 <include>${fixtures}</include>
               </includes>
             </configuration>

@@ -157,6 +157,13 @@
           <include>**/release.properties</include>
         </includes>
       </resource>
+      <resource>
+        <directory>${maven.multiModuleProjectDirectory}</directory>
+        <includes>
+          <include>LICENSE</include>
+        </includes>
+        <targetPath>META-INF</targetPath>
+      </resource>
     </resources>
     <plugins>
       <plugin>
@@ -198,12 +205,20 @@
             <configuration>
               <classifier>fixtures</classifier>
               <includes>
+                <include>META-INF/LICENSE</include>
                 <include>${fixtures}</include>
                 <include>io/tidemark/fixture/**</include>
               </includes>
             </configuration>
           </execution>
         </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>license-maven-plugin</artifactId>
+        <configuration>
+          <includedGroups>io.netty</includedGroups>
+        </configuration>
       </plugin>
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>

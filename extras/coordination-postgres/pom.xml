@@ -121,6 +121,7 @@
             <configuration>
               <classifier>fixtures</classifier>
               <includes>
+                <include>META-INF/LICENSE</include>
                 <include>${fixtures}</include>
               </includes>
             </configuration>

@@ -129,6 +129,7 @@
             </goals>
             <configuration>
               <includes>
+                <include>META-INF/LICENSE</include>
                 <include>**/S3Server.class</include>
                 <include>**/SeaweedFs.class</include>
                 <include>**/SeaweedFs$*.class</include>

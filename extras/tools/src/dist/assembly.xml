@@ -15,8 +15,22 @@
       <outputDirectory>bin</outputDirectory>
       <fileMode>0755</fileMode>
     </file>
+    <file>
+      <source>src/dist/NOTICE</source>
+    </file>
+    <file>
+      <source>target/THIRD-PARTY.txt</source>
+    </file>
   </files>
   <fileSets>
+    <fileSet>
+      <directory>src/dist/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+    </fileSet>
+    <fileSet>
+      <directory>../../replication/src/main/resources/META-INF/licenses</directory>
+      <outputDirectory>licenses</outputDirectory>
+    </fileSet>
     <!-- The manual and every file that it links to, at their paths in the repository. LinksTest reads this list. -->
     <fileSet>
       <directory>../..</directory>
