@@ -29,7 +29,7 @@ final class DemoRun {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
     /** Exceeds the sum of the timeouts in {@link Outage}. */
-    private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(6);
 
     private final DemoOptions options;
     private final Cluster cluster;

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /** Brokers in child processes, which are killed with SIGKILL. */
 final class ProcessCluster implements Cluster {
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration DESTROY_TIMEOUT = Duration.ofSeconds(5);
 
