@@ -31,6 +31,11 @@ final class PeerPorts extends QuorumCnxManager {
     private final Membership membership;
     private final @Nullable TlsCache tls;
 
+    /** ZooKeeper holds this object's own monitor while it resolves names, which must not delay a stop. */
+    private final Object haltLock = new Object();
+
+    private boolean isHalted;
+
     PeerPorts(MemberPeer peer, Membership membership, @Nullable TlsCache tls) {
         // The last argument moves accepted connections off the listener's thread.
         super(
@@ -45,6 +50,22 @@ final class PeerPorts extends QuorumCnxManager {
                 true);
         this.membership = membership;
         this.tls = tls;
+    }
+
+    @Override
+    public void halt() {
+        synchronized (haltLock) {
+            isHalted = true;
+        }
+        super.halt();
+    }
+
+    /** ZooKeeper can still send a vote after {@link #halt}, and would log the rejected task as an error. */
+    @Override
+    public boolean initiateConnectionAsync(MultipleAddresses address, Long serverId) {
+        synchronized (haltLock) {
+            return !isHalted && super.initiateConnectionAsync(address, serverId);
+        }
     }
 
     @Override
