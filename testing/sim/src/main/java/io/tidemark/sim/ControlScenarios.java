@@ -98,7 +98,7 @@ final class ControlScenarios {
         scenario.commit(1);
     }
 
-    // C-08: the number of coordination requests grows with the changed partitions only; no broker reloads everything.
+    // C-08: the controller merges its writes, and no broker reloads everything.
     void shouldBoundCoordinationRequestsWhenManyLeadersDie(Scenario scenario) {
         AdminModel model = scenario.cluster.oracle().admin();
         await(scenario, scenario.client.client().createTopic(SIDE, MANY, 3, 2, false));
@@ -114,7 +114,7 @@ final class ControlScenarios {
                         .noneMatch(record -> record.leader().broker() == dead.id));
         scenario.runFor(SECOND_NS);
         int asked = requestsOfOthers(scenario, dead) - before;
-        Scenario.demand("C-08", asked <= 2 * MANY, "few requests: partitions=" + MANY + ", requests=" + asked);
+        Scenario.demand("C-08", asked <= MANY / 2, "few requests: partitions=" + MANY + ", requests=" + asked);
         scenario.restart(dead);
     }
 

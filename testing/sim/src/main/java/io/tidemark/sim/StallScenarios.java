@@ -23,8 +23,8 @@ final class StallScenarios {
         SlowDisks.check(scenario.cluster);
     }
 
-    // L-19, F18: one round of maintenance flushes every log, which takes more than a minute.
-    @Setup(partitions = 16)
+    // L-19, F18: one round of maintenance flushes every log, which takes longer than the watchdog's 30 s.
+    @Setup(partitions = 40)
     void shouldKeepLeadersDuringALongRoundOfMaintenance(Scenario scenario) {
         scenario.alter("flush.ms", "200");
         scenario.runFor(Scenario.SECOND_NS);
