@@ -81,9 +81,11 @@ class ClientThreadTest {
     @Test
     void shouldReportAndSurviveAnInterruptOfItsThread() throws InterruptedException {
         try (CapturedLog log = new CapturedLog(ClientAgent.class)) {
-            thread.interrupt();
+            ClientAccess.agent(client).execute(thread::interrupt);
             log.await("interrupted");
         }
+        // Netty clears an interrupt that arrives during a select, so this one may go unreported.
+        thread.interrupt();
         assertEquals(1, producer.send("t", 0, null, new byte[1]).join().offset());
     }
 
