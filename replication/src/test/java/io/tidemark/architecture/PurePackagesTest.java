@@ -13,9 +13,13 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.log.FileNames;
+import io.tidemark.log.LogConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.log.setting.LogSetting;
+import io.tidemark.log.setting.Setting;
 import java.io.ByteArrayOutputStream;
+import java.time.Duration;
 import java.util.Calendar;
 import java.util.Collections;
 import java.util.Date;
@@ -57,7 +61,9 @@ class PurePackagesTest {
                     "io.tidemark.controller..",
                     "io.tidemark.image..",
                     "io.tidemark.text..")
-            .or(belongToAnyOf(FileNames.class, RetentionRules.class));
+            .or(belongToAnyOf(FileNames.class, RetentionRules.class))
+            // The definitions of settings are immutable values.
+            .or(belongToAnyOf(Setting.class, LogSetting.class, LogConfig.class, Duration.class));
 
     @ArchTest
     static final ArchRule DECISIONS_DEPEND_ON_DATA_ONLY = classes()
