@@ -980,7 +980,7 @@ public final class Log implements AutoCloseable {
         }
     }
 
-    // The methods for brokers follow. LogMethodsTest keeps their number from growing.
+    // The methods for brokers follow.
 
     /**
      * For brokers: appends one batch as leader, assigning the log end offset and the given epoch to the stored copy.
