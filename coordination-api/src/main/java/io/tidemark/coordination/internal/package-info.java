@@ -1,4 +1,4 @@
-/** What brokers and tools need to know about the PostgreSQL back end, on which they do not depend. Not API. */
+/** What the back ends, brokers and tools share without depending on each other. Not API. */
 @ApiStatus.Internal
 @NullMarked
 package io.tidemark.coordination.internal;

@@ -2,6 +2,7 @@ package io.tidemark.coordination.zk;
 
 import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.internal.HandshakeSocket;
 import io.tidemark.coordination.spi.TlsMaterial;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -75,7 +76,7 @@ final class TlsProbe {
     }
 
     private Outcome probe(SSLContext context, InetSocketAddress server, List<String> rejections) {
-        try (Socket plain = new Socket()) {
+        try (Socket plain = new HandshakeSocket(() -> true)) {
             open = plain;
             plain.connect(new InetSocketAddress(server.getHostString(), server.getPort()), timeoutMs);
             plain.setSoTimeout(timeoutMs);

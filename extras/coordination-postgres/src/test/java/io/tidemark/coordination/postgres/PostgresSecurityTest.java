@@ -4,6 +4,7 @@ import static io.tidemark.coordination.ContractCase.committed;
 import static io.tidemark.coordination.postgres.Clients.assertSays;
 import static io.tidemark.coordination.postgres.Clients.creation;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -24,6 +25,8 @@ import io.tidemark.coordination.SecretLeaks;
 import io.tidemark.coordination.TestIdentity;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
+import io.tidemark.coordination.postgres.internal.DriverSockets;
+import io.tidemark.coordination.spi.TlsMaterial;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
@@ -32,6 +35,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Properties;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
@@ -118,6 +122,20 @@ class PostgresSecurityTest extends RejectionContract {
                         "revoked permissions",
                         () -> server.sql("REVOKE ALL ON ALL TABLES IN SCHEMA public FROM tidemark"),
                         () -> server.sql("GRANT ALL ON ALL TABLES IN SCHEMA public TO tidemark")));
+    }
+
+    // The server closes the connection once it has read the certificate, often while the client is still writing.
+    @Test
+    void shouldReportARejectedCertificateInEveryAttempt() {
+        TlsConfig rejected = tls().withKey(TlsStore.of(expired.bothPem()));
+        var sockets = new DriverSockets.Settings(
+                socket -> {}, TlsMaterial.read(rejected).context());
+        String url = "jdbc:postgresql://127.0.0.1:%d/tidemark?sslmode=require&socketFactory=%s&sslfactory=%<s"
+                .formatted(server.port(), DriverSockets.class.getName());
+        for (int attempt = 0; attempt < 20; attempt++) {
+            SQLException error = assertThrows(SQLException.class, () -> sockets.connect(url, new Properties()));
+            assertSays("check the certificates", SqlErrors.ofLogin("server", error));
+        }
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.tidemark.coordination.postgres.internal;
 
+import io.tidemark.coordination.internal.HandshakeSocket;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -48,7 +49,7 @@ public final class DriverSockets extends SSLSocketFactory {
 
     @Override
     public Socket createSocket() {
-        Socket socket = new Socket();
+        Socket socket = new HandshakeSocket(() -> SETTINGS.get() != null);
         settings.onCreated().accept(socket);
         return socket;
     }
