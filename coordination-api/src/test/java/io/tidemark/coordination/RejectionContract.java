@@ -26,8 +26,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
 public abstract class RejectionContract {
-    /** Outlasts every fault. */
-    private static final Duration TTL = Duration.ofSeconds(40);
+    /** Outlasts every fault, also one that restarts three servers twice on a busy machine. */
+    private static final Duration TTL = Duration.ofMinutes(2);
 
     private final AtomicInteger runs = new AtomicInteger();
 

@@ -43,7 +43,7 @@ final class ZkProcess extends ServiceMember {
         config.put("initLimit", "100");
         config.put("syncLimit", "50");
         config.put("minSessionTimeout", "2000");
-        config.put("maxSessionTimeout", "40000");
+        config.put("maxSessionTimeout", "120000");
         config.put("maxClientCnxns", "0");
         config.put("admin.enableServer", "false");
         config.put("4lw.commands.whitelist", "*");
