@@ -63,8 +63,8 @@ public final class LaneFaults implements PartitionFaults {
         if (Integer.bitCount(times) == 1) {
             LOG.error(
                     "The log of {} is corrupt but stays online while no other replica can replace it: times={}; "
-                            + "bring another replica back, or stop the broker and restore the log or run "
-                            + "'tidemark log salvage' on its directory",
+                            + "start any stopped replica. If none gets back in sync, stop this broker, and restore the "
+                            + "log or run 'tidemark log salvage' on its directory",
                     partition.log.partition(),
                     times,
                     cause);

@@ -111,6 +111,38 @@ final class Nemesis {
         cluster.oracle().sometimes().reached(state);
     }
 
+    /**
+     * Stops each leader that has bit rot in the only copy of a batch, restores the batch as an operator does from a
+     * backup, and starts the broker. No election replaces such a leader (R7e). Returns whether there was one.
+     */
+    boolean restoreLastCopies() {
+        boolean hasRestored = false;
+        for (SimBroker broker : cluster.brokers()) {
+            for (Mirror mirror : List.copyOf(cluster.oracle().mirrors(broker.id))) {
+                SeenBatch rotten = mirror.rotten;
+                if (rotten != null && mirror.role.equals("LEADER") && isOnlyCopy(mirror, rotten)) {
+                    cluster.world().trace().line("the operator restores a segment of broker " + broker.id);
+                    processes.kill(broker);
+                    // This flips the same bit back.
+                    broker.corruptBatch(mirror.partition, rotten.base());
+                    processes.startWhenFree(broker);
+                    hasRestored = true;
+                }
+            }
+        }
+        return hasRestored;
+    }
+
+    private boolean isOnlyCopy(Mirror leader, SeenBatch batch) {
+        SeenRecord record = cluster.oracle().model(leader.partition).record;
+        return record != null
+                && record.isr().size() == 1
+                && record.assignment().stream()
+                        .filter(other -> other != leader.broker)
+                        .allMatch(other ->
+                                cluster.oracle().mirror(other, leader.partition).end() <= batch.base());
+    }
+
     /** Ends all faults, starts every broker and disables further faults. */
     void heal() {
         healed = true;

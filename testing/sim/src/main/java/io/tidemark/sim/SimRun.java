@@ -261,7 +261,7 @@ final class SimRun {
             deleteRejectedTopic(cluster);
             if (cluster.oracle().admin().living().stream().anyMatch(SeenRecord::isHeld)) {
                 RestoreFaults.consent(cluster, nemesis);
-            } else if (needsUncleanElection(cluster)) {
+            } else if (!nemesis.restoreLastCopies() && needsUncleanElection(cluster)) {
                 electUnclean(cluster);
             }
         }
