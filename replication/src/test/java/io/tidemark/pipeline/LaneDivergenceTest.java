@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
 import io.tidemark.partition.PartitionId;
@@ -17,11 +21,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Followers with diverged logs or stale fetch replies. */
 class LaneDivergenceTest extends LaneFixture {
@@ -100,6 +106,23 @@ class LaneDivergenceTest extends LaneFixture {
         cluster.advanceMs(1000);
         assertSameLog(pid, 2, 1, 2, 3);
         assertEquals(1L, cluster.node(3).counters.snapshot().get("log.truncations"));
+    }
+
+    @Test
+    void shouldLogTheOffsetsOfATruncatedTail() {
+        Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.pipeline.append");
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.list = new CopyOnWriteArrayList<>();
+        lines.start();
+        logger.addAppender(lines);
+        logger.setLevel(Level.INFO);
+        try {
+            shouldReconcileInEachEpochAlsoWithTheSameLeader();
+        } finally {
+            logger.setLevel(null);
+            logger.detachAppender(lines);
+        }
+        assertTrue(lines.list.toString().contains("that its leader lacks: offsets=[1, 3)"), lines.list::toString);
     }
 
     // Without the end of the common prefix in the reply, the follower would discard committed records too.

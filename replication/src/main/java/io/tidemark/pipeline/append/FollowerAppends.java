@@ -122,12 +122,19 @@ final class FollowerAppends {
             return;
         }
         long start = partition.log.logStartOffset();
-        if (target < partition.log.logEndOffset() && compaction.allowsTruncation(event, partition, target)) {
+        long end = partition.log.logEndOffset();
+        if (target < end && compaction.allowsTruncation(event, partition, target)) {
             beginTruncation(partition, target, partition.log::truncateTo, () -> {
                 // Otherwise a retry of a truncated batch would count as a duplicate once this broker leads (R11).
                 ProducerReplay.rebuild(partition.handle.producers(), partition.log);
                 if (epoch == EpochHistory.NO_EPOCH) {
                     logGivenUp(partition, start, epochEnd, epochEnd);
+                } else {
+                    LOG.info(
+                            "The replica of {} has removed records that its leader lacks: offsets=[{}, {})",
+                            partition.log.partition(),
+                            partition.log.logEndOffset(),
+                            end);
                 }
             });
         }
