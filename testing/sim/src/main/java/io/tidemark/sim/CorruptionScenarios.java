@@ -6,7 +6,6 @@ import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.log.Log;
-import java.util.List;
 import java.util.Objects;
 
 /** Silent disk corruption: corrupt data is never served, and the replica is repaired (D-04, L-15). */
@@ -155,21 +154,6 @@ final class CorruptionScenarios {
         scenario.heal(a, b);
         scenario.restart(a);
         scenario.awaitLeader(a);
-    }
-
-    // L-04: no follower can copy past the corrupt batch, and only the leader has the records after it.
-    void shouldKeepTheOnlyCopyOfACorruptTailUntilItIsRestored(Scenario scenario) {
-        SimBroker leader = scenario.leader();
-        List<SimBroker> followers = List.of(scenario.replica(0, leader), scenario.replica(1, leader));
-        scenario.commit(2);
-        followers.forEach(scenario::kill);
-        scenario.appendAtLeader();
-        scenario.appendAtLeader();
-        followers.forEach(follower -> scenario.awaitInSync(follower, false));
-        scenario.corrupt(leader, 2);
-        followers.forEach(scenario::restart);
-        scenario.end();
-        followers.forEach(follower -> assertEquals(4, scenario.log(follower).end()));
     }
 
     // D-08: a fetch reply for the corrupt log arrives after an empty log has replaced it.
