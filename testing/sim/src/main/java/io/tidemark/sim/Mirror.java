@@ -30,6 +30,9 @@ final class Mirror {
 
     boolean hasRotted;
 
+    /** Whether an operator may restore the batch with bit rot, because no other replica had to have it. */
+    boolean mayBeRestored;
+
     /** Whether the running process has opened the log. */
     boolean isOpen;
 

@@ -112,7 +112,7 @@ final class Nemesis {
     }
 
     /**
-     * Stops each leader that has bit rot in the only copy of a batch, restores the batch as an operator does from a
+     * Kills each leader that has bit rot in the only copy of a batch, restores the batch as an operator does from a
      * backup, and starts the broker. No election replaces such a leader (R7e). Returns whether there was one.
      */
     boolean restoreLastCopies() {
@@ -120,7 +120,10 @@ final class Nemesis {
         for (SimBroker broker : cluster.brokers()) {
             for (Mirror mirror : List.copyOf(cluster.oracle().mirrors(broker.id))) {
                 SeenBatch rotten = mirror.rotten;
-                if (rotten != null && mirror.role.equals("LEADER") && isOnlyCopy(mirror, rotten)) {
+                if (rotten != null
+                        && mirror.mayBeRestored
+                        && mirror.role.equals("LEADER")
+                        && isOnlyCopy(mirror, rotten)) {
                     cluster.world().trace().line("the operator restores a segment of broker " + broker.id);
                     processes.kill(broker);
                     // This flips the same bit back.

@@ -44,6 +44,7 @@ final class CorruptionScenariosTest {
         followers.forEach(follower -> assertTrue(scenario.log(follower).end() <= 10));
         // Otherwise the scenario's end kills the leader, whose recovery takes the log offline.
         scenario.log(leader).threatened = false;
+        scenario.log(leader).mayBeRestored = true;
         scenario.end();
         followers.forEach(follower -> assertEquals(end, scenario.log(follower).end()));
     }
