@@ -129,13 +129,12 @@ final class FollowerAppends {
                 ProducerReplay.rebuild(partition.handle.producers(), partition.log);
                 if (epoch == EpochHistory.NO_EPOCH) {
                     logGivenUp(partition, start, epochEnd, epochEnd);
-                } else {
-                    LOG.info(
-                            "The replica of {} has removed records that its leader lacks: offsets=[{}, {})",
-                            partition.log.partition(),
-                            partition.log.logEndOffset(),
-                            end);
                 }
+                LOG.info(
+                        "The replica of {} has removed records that its leader lacks: offsets=[{}, {})",
+                        partition.log.partition(),
+                        Math.max(start, partition.log.logEndOffset()),
+                        end);
             });
         }
     }
