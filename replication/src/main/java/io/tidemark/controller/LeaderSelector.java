@@ -129,7 +129,7 @@ public final class LeaderSelector {
                         + "; start the broker and wait for it to join the ISR"));
     }
 
-    /** Handles an operator's request for an unclean election. A leader whose corrupt log is offline counts as failed. */
+    /** Handles an operator's request for an unclean election. A leader that reports a corrupt log counts as failed. */
     static PartitionDecision unclean(
             String name,
             PartitionState state,
