@@ -14,17 +14,18 @@ import java.util.stream.Stream;
 /** Writes the files that the tests of this package compare against. Run it with the jars of a release. */
 final class ReleaseRecorder {
     private static final String CHILD = "--child";
-    private static final List<String> TEXT_FILES = List.of("api", "names", "frames", "configurations");
+    private static final List<String> TEXT_FILES = List.of("api", "names", "frames", "reconcile", "configurations");
     private static final List<String> CLUSTERS = List.of("clean", "killed", "zookeeper");
     private static final List<String> FILES = Stream.of(
                     TEXT_FILES,
                     CLUSTERS,
                     List.of("access", "standalone", "settings", "named", "archive", "history", "backups", "features"),
                     List.of("embedded", "members", "transactions", "digests", "dead-letters", "postgres"),
-                    List.of("sessions", "repair", "retention"))
+                    List.of("sessions", "repair", "retention", "held", "incremental", "retries", "outbox"))
             .flatMap(List::stream)
             .toList();
-    private static final List<String> KILLED = List.of("killed", "settings", "named", "archive", "transactions");
+    private static final List<String> KILLED =
+            List.of("killed", "settings", "named", "archive", "transactions", "incremental");
 
     private ReleaseRecorder() {}
 
@@ -60,6 +61,8 @@ final class ReleaseRecorder {
             case "api" -> Files.write(directory.resolve("api.txt"), api());
             case "names" -> Files.write(directory.resolve("names.txt"), PublicNames.collect(scratch));
             case "frames" -> Files.write(directory.resolve("frames.txt"), SampleFrames.everyMessage());
+            case "reconcile" ->
+                Files.write(directory.resolve("reconcile.txt"), List.of(SampleFrames.frame(SampleFrames.reconcile())));
             case "configurations" ->
                 Files.writeString(directory.resolve("configurations.txt"), SampleConfigurations.record());
             case "clean", "killed", "zookeeper" ->
@@ -67,6 +70,10 @@ final class ReleaseRecorder {
             case "postgres" -> runOnPostgres(directory, scratch);
             case "sessions" -> SampleSessions.write(directory, scratch);
             case "repair" -> SampleRepair.write(directory, scratch);
+            case "held" -> SampleRepair.writeHeld(directory, scratch);
+            case "incremental" -> SampleIncrementalGroup.write(directory);
+            case "retries" -> SampleRetries.write(directory);
+            case "outbox" -> SampleOutbox.write(directory, scratch);
             case "retention" -> SampleRetention.write(directory);
             case "access" -> SampleAccess.write(directory, scratch);
             case "standalone" -> SampleStandalone.write(directory);

@@ -33,11 +33,35 @@ class ReleasedDataTest {
         shouldServeEveryOtherCluster(ReleasedFiles.NEWEST, "clean");
     }
 
+    /** Each release's killed cluster has its formats, so the cleanly stopped ones of most releases are variants. */
     static Stream<Arguments> otherClusters() {
+        return Stream.concat(
+                Stream.of(ReleasedFiles.values()).map(release -> Arguments.of(release, "killed")),
+                Stream.of(
+                        Arguments.of(ReleasedFiles.FIRST, "clean"),
+                        Arguments.of(ReleasedFiles.FIRST, "zookeeper"),
+                        Arguments.of(ReleasedFiles.NEWEST, "zookeeper")));
+    }
+
+    static Stream<ReleasedFiles> middleReleases() {
         return Stream.of(ReleasedFiles.values())
-                .flatMap(release -> Stream.of("clean", "killed", "zookeeper")
-                        .filter(sample -> release != ReleasedFiles.NEWEST || !sample.equals("clean"))
-                        .map(sample -> Arguments.of(release, sample)));
+                .filter(release -> release != ReleasedFiles.FIRST && release != ReleasedFiles.NEWEST);
+    }
+
+    @Tag("slow")
+    @Tag("long")
+    @ParameterizedTest
+    @MethodSource("middleReleases")
+    void shouldServeACleanlyStoppedCluster(ReleasedFiles release) throws Exception {
+        shouldServeEveryOtherCluster(release, "clean");
+    }
+
+    @Tag("slow")
+    @Tag("long")
+    @ParameterizedTest
+    @MethodSource("middleReleases")
+    void shouldServeAClusterOnZooKeeper(ReleasedFiles release) throws Exception {
+        shouldServeEveryOtherCluster(release, "zookeeper");
     }
 
     @Tag("slow")
@@ -61,6 +85,13 @@ class ReleasedDataTest {
     }
 
     @Tag("slow")
+    @Test
+    void shouldEndTheSessionOfTheNewestRelease(@TempDir Path scratch) throws Exception {
+        shouldEndTheSessionInACopyOfPostgres(ReleasedFiles.NEWEST, scratch);
+    }
+
+    @Tag("slow")
+    @Tag("long")
     @ParameterizedTest
     @EnumSource(from = "SIXTH")
     void shouldEndTheSessionInACopyOfPostgres(ReleasedFiles release, @TempDir Path scratch) throws Exception {

@@ -16,7 +16,8 @@ enum ReleasedFiles {
     THIRD("99287f3b"),
     FOURTH("3d9007b3"),
     FIFTH("a8016c0d"),
-    SIXTH("e42eb1bf");
+    SIXTH("e42eb1bf"),
+    SEVENTH("6178acfc");
 
     static final ReleasedFiles NEWEST = values()[values().length - 1];
 

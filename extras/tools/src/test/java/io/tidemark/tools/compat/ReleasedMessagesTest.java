@@ -4,8 +4,10 @@ import static io.tidemark.tools.compat.ReleasedFiles.assertContainsInOrder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.tidemark.metadata.MetadataJson;
+import io.tidemark.wire.GroupRequest.Reconcile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +26,7 @@ class ReleasedMessagesTest {
     Path directory;
 
     @ParameterizedTest
-    @CsvSource({"FIRST,22", "SECOND,29", "THIRD,31", "FOURTH,34", "FIFTH,34", "SIXTH,34"})
+    @CsvSource({"FIRST,22", "SECOND,29", "THIRD,31", "FOURTH,34", "FIFTH,34", "SIXTH,34", "SEVENTH,34"})
     void shouldDecodeEveryMessage(ReleasedFiles release, int messages) throws Exception {
         List<String> lines = release.lines("frames.txt");
         assertEquals(messages, lines.size());
@@ -33,6 +35,16 @@ class ReleasedMessagesTest {
             assertContainsInOrder(
                     columns.subList(2, columns.size()), SampleFrames.fields(columns.get(0), columns.get(1)));
         }
+    }
+
+    /** A group request's operation decides what its fields mean, which the random frames do not show. */
+    @ParameterizedTest
+    @EnumSource(from = "SEVENTH")
+    void shouldDecodeTheHeartbeatOfAnIncrementalGroup(ReleasedFiles release) throws Exception {
+        String frame = release.lines("reconcile.txt").get(0);
+        String today = SampleFrames.frame(SampleFrames.reconcile());
+
+        assertEquals(today, SampleFrames.frame(assertInstanceOf(Reconcile.class, SampleFrames.groupRequest(frame))));
     }
 
     @ParameterizedTest

@@ -1,8 +1,11 @@
 package io.tidemark.tools.compat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
+import io.tidemark.client.PartitionDescription;
+import io.tidemark.coordination.Await;
 import io.tidemark.tools.CommandRun;
 import java.nio.file.Path;
 import java.util.List;
@@ -27,6 +30,31 @@ class ReleasedRepairTest {
             assertEquals(List.of("/brokers/reports/1", "/brokers/reports/2"), SampleRepair.reports(cluster));
             SampleRepair.start(cluster, 1, 2, 3);
             Client client = cluster.connect();
+            SampleCluster.awaitFullIsr(client);
+
+            SampleCluster.assertServesAndContinues(client, directory, SampleRepair.TOPIC);
+        }
+        SampleCluster.assertNothingWasQuarantined(directory);
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "SEVENTH")
+    void shouldHoldAPartitionUntilItsLastReplicaReturns(ReleasedFiles release) throws Exception {
+        release.extract("held", directory);
+        try (SampleCluster cluster = new SampleCluster(directory, false)) {
+            SampleRepair.start(cluster, 1, 2);
+            Client client = cluster.connect();
+            Await.until(
+                    () -> "a leader for the other topic",
+                    () -> SampleRepair.partition(client, "before").leader() > 0);
+            PartitionDescription held = SampleRepair.partition(client, SampleRepair.TOPIC);
+            assertEquals(-1, held.leader());
+            assertTrue(held.offlineReason().contains("repair"), held::toString);
+
+            SampleRepair.start(cluster, 3);
+            Await.until(
+                    () -> "a leader: " + SampleRepair.partition(client, SampleRepair.TOPIC),
+                    () -> SampleRepair.partition(client, SampleRepair.TOPIC).leader() > 0);
             SampleCluster.awaitFullIsr(client);
 
             SampleCluster.assertServesAndContinues(client, directory, SampleRepair.TOPIC);

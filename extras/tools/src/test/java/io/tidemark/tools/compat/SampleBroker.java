@@ -10,7 +10,11 @@ final class SampleBroker {
     private SampleBroker() {}
 
     static Broker start(Path directory) {
-        return Broker.start(BrokerConfig.builder()
+        return Broker.start(config(directory).build());
+    }
+
+    static BrokerConfig.Builder config(Path directory) {
+        return BrokerConfig.builder()
                 .brokerId(1)
                 .dataDirectory(directory.resolve("broker-1"))
                 .coordination("local:")
@@ -18,7 +22,6 @@ final class SampleBroker {
                 .lanes(1)
                 .segmentBytes(4096)
                 .batchBytesMax(2048)
-                .retentionAge(LogConfig.FOREVER)
-                .build());
+                .retentionAge(LogConfig.FOREVER);
     }
 }

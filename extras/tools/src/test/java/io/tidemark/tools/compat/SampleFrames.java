@@ -5,6 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.coordination.Await;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.GroupCodec;
+import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.GroupRequest.Reconcile;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
@@ -19,8 +22,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
 import org.w3c.dom.Element;
 import org.w3c.dom.Node;
 import org.w3c.dom.NodeList;
@@ -50,6 +55,24 @@ final class SampleFrames {
             }
         }
         return lines;
+    }
+
+    /** Returns a heartbeat of Kafka's consumer protocol with every part of a subscription. */
+    static GroupRequest reconcile() {
+        List<GroupRequest.Entry> parts = Stream.of(
+                        Reconcile.NAMES, Reconcile.MATCHES, Reconcile.PATTERN, Reconcile.ASSIGNOR, Reconcile.RACK)
+                .map(part -> new GroupRequest.Entry(part, ("of" + part).getBytes(UTF_8)))
+                .toList();
+        return new Reconcile(
+                new GroupRequest.Join("billing", "member-1", "host-1", "shop", 45_000, 300_000, "consumer", parts),
+                Reconcile.AWAY,
+                "owned".getBytes(UTF_8));
+    }
+
+    static @Nullable GroupRequest groupRequest(String frame) {
+        DirectBuffer buffer = Buffers.wrap(HEX.parseHex(frame));
+        return GroupCodec.decode(
+                new MessageReader().groupRequest(buffer, FrameDescriptor.HEADER_OFFSET, headerLength(frame)));
     }
 
     /** Gives every field a random value of its full width, and every group two entries. */
@@ -98,6 +121,12 @@ final class SampleFrames {
     private static int headerLength(String frame) {
         return Buffers.wrap(HEX.parseHex(frame))
                 .getInt(FrameDescriptor.HEADER_LENGTH_OFFSET, FrameDescriptor.BYTE_ORDER);
+    }
+
+    static String frame(GroupRequest request) {
+        MessageWriter writer = new MessageWriter();
+        GroupCodec.encode(writer, 1, request);
+        return frame(writer, "");
     }
 
     private static String frame(MessageWriter writer, String payload) {

@@ -13,23 +13,35 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import javax.sql.DataSource;
+import org.postgresql.ds.PGSimpleDataSource;
 
-/** A PostgreSQL server for a {@link SampleCluster}, whose schema is stored as a plain SQL dump. */
+/** A PostgreSQL server for a sample, whose schema is stored as a plain SQL dump. */
 final class SamplePostgres implements AutoCloseable {
-    private static final String SCHEMA = "coordination";
-    private static final String DUMP = "coordination.sql";
-
     private final LocalPostgres server;
+    private final String schema;
+
+    /** Starts an empty server for a {@link SampleCluster}. */
+    SamplePostgres(Path scratch) {
+        this(scratch, "coordination");
+    }
 
     /** Starts an empty server. */
-    SamplePostgres(Path scratch) {
+    SamplePostgres(Path scratch, String schema) {
+        this.schema = schema;
         server = new LocalPostgres(scratch.resolve("postgres"), FreePorts.next())
                 .create()
                 .start();
     }
 
     String uri() {
-        return server.uri("shop") + "&schema=" + SCHEMA;
+        return server.uri("shop") + "&schema=" + schema;
+    }
+
+    DataSource source() {
+        PGSimpleDataSource source = new PGSimpleDataSource();
+        source.setUrl("jdbc:postgresql://" + address() + "&currentSchema=" + schema);
+        return source;
     }
 
     /** Writes the tables, their rows and the routines into a sample's directory. */
@@ -40,7 +52,7 @@ final class SamplePostgres implements AutoCloseable {
                                 .toRealPath()
                                 .resolveSibling("pg_dump")
                                 .toString(),
-                        "--schema=" + SCHEMA,
+                        "--schema=" + schema,
                         "--inserts",
                         "--no-owner",
                         "postgresql://" + address())
@@ -52,14 +64,15 @@ final class SamplePostgres implements AutoCloseable {
                 .filter(line -> !line.startsWith("\\") && !line.startsWith("SET "))
                 .toList();
         assertEquals(0, process.waitFor(), "pg_dump");
-        Files.write(directory.resolve(DUMP), statements);
+        Files.write(directory.resolve(schema + ".sql"), statements);
     }
 
     /** Runs the dump in a sample's directory. It creates the routines before the tables that they use. */
     void load(Path directory) throws IOException, SQLException {
         try (Connection connection = DriverManager.getConnection("jdbc:postgresql://" + address());
                 Statement statement = connection.createStatement()) {
-            statement.execute("SET check_function_bodies = false;\n" + Files.readString(directory.resolve(DUMP)));
+            statement.execute(
+                    "SET check_function_bodies = false;\n" + Files.readString(directory.resolve(schema + ".sql")));
         }
     }
 

@@ -1,6 +1,9 @@
 package io.tidemark.tools.compat;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.tidemark.client.Client;
+import io.tidemark.client.PartitionDescription;
 import io.tidemark.coordination.Await;
 import io.tidemark.tools.system.Directories;
 import java.io.IOException;
@@ -23,6 +26,33 @@ final class SampleRepair {
     private SampleRepair() {}
 
     static void write(Path directory, Path scratch) throws IOException, InterruptedException {
+        restore(directory, scratch, 2);
+        try (SampleCluster cluster = new SampleCluster(directory, false)) {
+            start(cluster, 1, 2);
+            Await.until(
+                    () -> "two reports: " + reports(cluster),
+                    () -> reports(cluster).size() == 2);
+        }
+    }
+
+    /** Lets the repair end without broker 3. {@link #TOPIC} has min ISR 1, so its partition still waits for it. */
+    static void writeHeld(Path directory, Path scratch) throws IOException, InterruptedException {
+        restore(directory, scratch, 1);
+        try (SampleCluster cluster = new SampleCluster(directory, false)) {
+            start(cluster, 1, 2);
+            Client client = cluster.connect();
+            Await.until(
+                    () -> "a leader for the other topic",
+                    () -> partition(client, "before").leader() > 0);
+            assertEquals(-1, partition(client, TOPIC).leader());
+        }
+    }
+
+    static PartitionDescription partition(Client client, String topic) {
+        return client.admin().describeTopic(topic).partitions().get(0);
+    }
+
+    private static void restore(Path directory, Path scratch, int minIsr) throws IOException, InterruptedException {
         Path store = directory.resolve("coordination");
         Path backup = scratch.resolve("backup");
         try (SampleCluster cluster = new SampleCluster(directory, false)) {
@@ -39,7 +69,7 @@ final class SampleRepair {
         try (SampleCluster cluster = new SampleCluster(directory, false)) {
             start(cluster, 1, 2, 3);
             Client client = cluster.connect();
-            client.admin().createTopic(TOPIC, 1, 3, 2);
+            client.admin().createTopic(TOPIC, 1, 3, minIsr);
             SampleCluster.awaitFullIsr(client);
             SampleCluster.send(client, "before", "c");
             SampleCluster.send(client, TOPIC, "d", "e");
@@ -47,12 +77,6 @@ final class SampleRepair {
         }
         Directories.delete(store);
         Files.move(backup, store);
-        try (SampleCluster cluster = new SampleCluster(directory, false)) {
-            start(cluster, 1, 2);
-            Await.until(
-                    () -> "two reports: " + reports(cluster),
-                    () -> reports(cluster).size() == 2);
-        }
     }
 
     static void start(SampleCluster cluster, int... ids) {

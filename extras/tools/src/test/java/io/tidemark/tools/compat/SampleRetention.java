@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Two brokers with unequal size limits, and a partition with old and young records. Broker 1 has evicted the first
+ * Two brokers with unequal limits, and a partition with old and young records. Broker 1 has evicted the first
  * records, and broker 2 has all. Broker 1 stops last, so it is the first leader after a restart.
  */
 final class SampleRetention {
@@ -30,7 +30,7 @@ final class SampleRetention {
     /** Takes longer than {@link #AGE}, because a record ages only by the monotonic clock. */
     static void write(Path directory) throws IOException, InterruptedException {
         try (SampleCluster cluster = new SampleCluster(directory, false)) {
-            Client client = start(cluster, Duration.ofDays(7));
+            Client client = start(cluster, Duration.ofDays(6), Duration.ofDays(7));
             client.admin()
                     .createTopic(NewTopic.builder(TOPIC)
                             .assignment(List.of(List.of(1, 2)))
@@ -40,9 +40,6 @@ final class SampleRetention {
             Thread.sleep(AGE.plusSeconds(10).toMillis());
             send(client, YOUNG_RECORDS);
             awaitLargerLeader(client);
-            Await.until(
-                    () -> "the list of the largest replicas: " + cluster.entries(),
-                    () -> cluster.entries().stream().anyMatch(entry -> entry.contains("\"largest\"")));
             SampleCluster.writeExpected(client, directory, OLD_RECORDS + YOUNG_RECORDS);
         }
         try (SampleCluster cluster = new SampleCluster(directory, false)) {
@@ -51,8 +48,12 @@ final class SampleRetention {
     }
 
     static Client start(SampleCluster cluster, Duration retention) {
-        cluster.start(1, config -> config.dataBytesMax(12_000).retentionAge(retention));
-        cluster.start(2, config -> config.dataBytesMax(64_000).retentionAge(retention));
+        return start(cluster, retention, retention);
+    }
+
+    private static Client start(SampleCluster cluster, Duration firstRetention, Duration secondRetention) {
+        cluster.start(1, config -> config.dataBytesMax(12_000).retentionAge(firstRetention));
+        cluster.start(2, config -> config.dataBytesMax(64_000).retentionAge(secondRetention));
         return cluster.connect();
     }
 

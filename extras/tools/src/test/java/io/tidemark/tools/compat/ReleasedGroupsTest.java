@@ -1,0 +1,68 @@
+package io.tidemark.tools.compat;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.tidemark.broker.Broker;
+import io.tidemark.client.Listener;
+import io.tidemark.coordination.Await;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The groups of {@link SampleIncrementalGroup} and {@link SampleRetries} continue where a release has left them. */
+@Tag("slow")
+@Timeout(180)
+class ReleasedGroupsTest {
+    @TempDir
+    Path directory;
+
+    @ParameterizedTest
+    @EnumSource(from = "SEVENTH")
+    void shouldKeepTheMembersAndPartitionsOfAnIncrementalGroup(ReleasedFiles release) throws Exception {
+        release.extract("incremental", directory);
+        try (Broker broker = SampleIncrementalGroup.start(directory)) {
+            assertEquals(expected("groups.txt"), SampleGroups.describe(broker.client()));
+            assertEquals(expected("members.txt"), SampleIncrementalGroup.describe(broker));
+
+            List<String> values = new ArrayList<>();
+            try (KafkaConsumer<String, String> member = SampleIncrementalGroup.staticMember(broker)) {
+                Await.until(() -> "a record", () -> {
+                    member.poll(Duration.ofMillis(10)).forEach(record -> values.add(record.value()));
+                    return !values.isEmpty();
+                });
+            }
+            assertEquals(expected("next.txt"), values);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "SEVENTH")
+    void shouldGiveEachWaitingRecordItsNextAttempt(ReleasedFiles release) throws IOException {
+        release.extract("retries", directory);
+        List<String> handled = new CopyOnWriteArrayList<>();
+        try (Broker broker = SampleBroker.start(directory);
+                Listener listener = SampleRetries.listen(broker.client(), SampleRetries.SHORT, SampleRetries.SHORT)
+                        .start(message -> handled.add(SampleRetries.line(message, message.attempt())))) {
+            List<String> waiting = expected("waiting.txt");
+            Await.until(
+                    () -> handled + " " + listener.status(),
+                    () -> handled.size() >= waiting.size() && listener.waiting() == 0);
+
+            assertEquals(waiting, handled.stream().sorted().toList());
+        }
+    }
+
+    private List<String> expected(String name) throws IOException {
+        return Files.readAllLines(directory.resolve(name));
+    }
+}
