@@ -3,7 +3,6 @@ package io.tidemark.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -11,8 +10,6 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
-import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The origin and error of a record that a {@link Listener} could not handle. The dead letter has the key, value and
@@ -57,7 +54,7 @@ public record DeadLetter(
             final Matcher fields = FIELDS.matcher(header == null ? "" : new String(header, UTF_8));
             try {
                 if (fields.matches()
-                        && fields.group(5).equals(checksum(record.topic(), record.key(), record.value()))) {
+                        && fields.group(5).equals(RecordChecksum.of(record.topic(), record.key(), record.value()))) {
                     return new Origin(
                             fields.group(1),
                             Integer.parseInt(fields.group(2)),
@@ -73,17 +70,8 @@ public record DeadLetter(
         /** Returns a copy of a record, with a header that gives it this origin. */
         public ProducerRecord addTo(ProducerRecord record) {
             final String fields = topic + " " + partition + " " + offset + " " + timestamp + " "
-                    + checksum(record.topic(), record.key(), record.value());
+                    + RecordChecksum.of(record.topic(), record.key(), record.value());
             return record.withHeader(HEADER, fields.getBytes(UTF_8));
-        }
-
-        private static String checksum(String topic, byte @Nullable [] key, byte @Nullable [] value) {
-            final CRC32C crc = new CRC32C();
-            for (byte[] part : Arrays.asList(topic.getBytes(UTF_8), key, value)) {
-                crc.update(((part == null ? -1 : part.length) + " ").getBytes(UTF_8));
-                crc.update(part == null ? new byte[0] : part);
-            }
-            return Long.toHexString(crc.getValue());
         }
     }
 

@@ -3,6 +3,7 @@ package io.tidemark.client.internal.listener;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.DeadLetter;
+import io.tidemark.client.OutboxId;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
@@ -13,6 +14,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.log.Compression;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 
@@ -107,8 +109,11 @@ public final class Resend {
         // The record that failed may have been a resent one itself.
         RecordPosition position = new RecordPosition(letter.topic(), letter.partition(), letter.offset());
         ConsumedRecord failed = new ConsumedRecord(position, letter.timestamp(), record.key(), record.value(), headers);
+        // The id's checksum covers the topic, which may be another one now.
+        Optional<RecordHeader> id = OutboxId.of(failed).map(known -> known.toHeader(copy));
         List<RecordHeader> others = headers.stream()
                 .filter(header -> !header.key().equals(DeadLetter.Origin.HEADER))
+                .map(header -> header.key().equals(OutboxId.HEADER) ? id.orElse(header) : header)
                 .toList();
         return DeadLetter.Origin.of(failed).addTo(copy.withHeaders(others));
     }
