@@ -5,4 +5,6 @@ module io.tidemark.jdbc {
     requires org.slf4j;
 
     exports io.tidemark.jdbc;
+    exports io.tidemark.jdbc.internal to
+            io.tidemark.spring;
 }

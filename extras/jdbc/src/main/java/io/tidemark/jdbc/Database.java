@@ -11,15 +11,29 @@ import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Runs statements on the tables of this module, and leaves no state in a connection. Thread-safe. */
 final class Database {
+    /**
+     * A condition that is always true, and makes its transaction's commit wait for the server's own disk. Otherwise a
+     * crash could undo a commit that others have seen. Any other value than off waits for that disk already.
+     */
+    static final String DURABLE = "CASE current_setting('synchronous_commit')"
+            + " WHEN 'off' THEN set_config('synchronous_commit', 'local', true) IS NOT NULL ELSE true END";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Database.class);
     private static final String SCRIPT = "postgresql.sql";
     private static final int NETWORK_TIMEOUT_MS = 15_000;
-    private static final int STOP_WAIT_MS = 2000;
+    private static final long STOP_WAIT_NS = TimeUnit.SECONDS.toNanos(2);
 
     /**
      * A serializable read could fail the application's transactions. The statistics of a queue are always stale, and a
@@ -30,6 +44,8 @@ final class Database {
             SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off; SET LOCAL jit = off;
             """;
 
+    private static final String COMMIT = "; SELECT " + DURABLE + "; COMMIT";
+
     /** Converts the current row of a result. */
     interface RowReader<T> {
         T read(ResultSet row) throws SQLException;
@@ -39,7 +55,7 @@ final class Database {
     /** Quoted. It is fixed at the start, because a transaction may change its search path. */
     private final String schema;
 
-    private volatile @Nullable Connection inUse;
+    private final Map<Thread, Connection> inUse = new ConcurrentHashMap<>();
 
     /** Finds a table on the search path, and runs the script if it is missing. */
     Database(DataSource source, String table) throws SQLException {
@@ -59,16 +75,24 @@ final class Database {
     }
 
     private void createTables(String missing) throws SQLException {
+        String find = "SELECT relnamespace::regnamespace::text FROM pg_class WHERE relname = ?::name LIMIT 10";
+        List<String> others = query(find, row -> row.getString(1), missing);
+        String toOthers = "if your migration has created it in one of " + others
+                + ", put that schema on the search path, as with currentSchema in the JDBC URL";
         try (InputStream script = Objects.requireNonNull(Database.class.getResourceAsStream(SCRIPT), SCRIPT)) {
             // IF NOT EXISTS alone fails if two instances start at once.
             execute("SELECT pg_advisory_xact_lock(hashtext('tidemark_outbox'));"
                     + new String(script.readAllBytes(), UTF_8));
         } catch (IOException | SQLException e) {
             throw new SQLException(
-                    "cannot create a missing table: table=" + missing + ", cause=" + e.getMessage()
-                            + "; grant CREATE on the schema, or run io/tidemark/jdbc/" + SCRIPT
+                    "cannot create a table that is not on the search path: table=" + missing + ", cause="
+                            + e.getMessage() + "; " + (others.isEmpty() ? "" : toOthers + ". Otherwise ")
+                            + "grant CREATE on the schema, or run io/tidemark/jdbc/" + SCRIPT
                             + " from tidemark-jdbc.jar",
                     e);
+        }
+        if (!others.isEmpty()) {
+            LOG.warn("created a table that also exists outside the search path: table={}; {}", missing, toOthers);
         }
     }
 
@@ -85,8 +109,8 @@ final class Database {
     <T> List<T> query(String sql, RowReader<T> reader, Object... arguments) throws SQLException {
         try (Connection connection = source.getConnection();
                 Transaction transaction = new Transaction(connection);
-                PreparedStatement statement = prepare(connection, SETTINGS + sql + "; COMMIT", arguments)) {
-            inUse = connection;
+                PreparedStatement statement = prepare(connection, SETTINGS + sql + COMMIT, arguments)) {
+            inUse.put(Thread.currentThread(), connection);
             transaction.limitWaits(NETWORK_TIMEOUT_MS);
             // A cursor would not survive the commit.
             statement.setFetchSize(0);
@@ -102,7 +126,7 @@ final class Database {
             }
             return rows;
         } finally {
-            inUse = null;
+            inUse.remove(Thread.currentThread());
         }
     }
 
@@ -115,16 +139,18 @@ final class Database {
         return statement;
     }
 
-    /** Gives the thread that runs the queries time to end, and then breaks its waits. */
-    void stop(Thread thread) {
+    /** Gives the threads that run the queries time to end, and then breaks their waits. */
+    void stop(Thread... threads) {
         boolean isInterrupted = Thread.interrupted();
-        for (int round = 0; round < 10 && thread.isAlive(); round++) {
+        for (int round = 0; round < 10; round++) {
+            long endNs = System.nanoTime() + (round == 0 ? STOP_WAIT_NS : STOP_WAIT_NS / 8);
+            if (round > 0) {
+                Stream.of(threads).forEach(this::abort);
+            }
             try {
-                if (round > 0) {
-                    thread.interrupt();
-                    abort();
+                for (Thread thread : threads) {
+                    TimeUnit.NANOSECONDS.timedJoin(thread, endNs - System.nanoTime());
                 }
-                thread.join(round == 0 ? STOP_WAIT_MS : STOP_WAIT_MS / 8);
             } catch (InterruptedException e) {
                 isInterrupted = true;
             }
@@ -134,8 +160,9 @@ final class Database {
         }
     }
 
-    private void abort() {
-        Connection connection = inUse;
+    private void abort(Thread thread) {
+        thread.interrupt();
+        Connection connection = inUse.get(thread);
         try {
             if (connection != null) {
                 connection.abort(Runnable::run);

@@ -4,7 +4,9 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.DeadLetter;
 import io.tidemark.client.Listener;
 import io.tidemark.client.Message;
+import io.tidemark.client.OutboxId;
 import io.tidemark.client.ProducerRecord;
+import io.tidemark.jdbc.internal.Outages;
 import io.tidemark.log.thread.Runner;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
@@ -13,6 +15,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
@@ -30,8 +34,9 @@ import org.slf4j.LoggerFactory;
  * Listener billing = inbox.start(client.listen(orders, "billing"), (connection, message) -> bill(connection, message));
  * }</pre>
  *
- * <p>The handler's transaction also inserts the group and the record's {@linkplain DeadLetter.Origin origin}. Until
- * that row expires, the group skips the record and its resent copies.
+ * <p>The handler's transaction also inserts the group with the record's {@linkplain DeadLetter.Origin origin}, and with
+ * its {@link OutboxId} if it has one. Until those rows expire, the group skips the record and its copies. If the
+ * transaction has {@code synchronous_commit = off}, it gets {@code local}.
  */
 public final class Inbox implements AutoCloseable {
     /** How long a record is remembered by default: 14 days. */
@@ -40,13 +45,21 @@ public final class Inbox implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Inbox.class);
     private static final int LOCK_WAIT_SECONDS = 10;
     private static final int EXPIRED_ROWS_MAX = 5000;
-    /** A lost connection, a read-only server, a full disk, too many connections, and a shutdown. */
-    private static final Pattern OUTAGE_STATES = Pattern.compile("08(?!P01)...|25006|53[013]00|57P0.");
+    private static final Pattern OUTAGE_STATES = Pattern.compile(Outages.STATES);
 
-    private static final String IDENTITY = "group_id, topic, partition, record_offset, timestamp_ms";
-    private static final String FIND = "SELECT FROM tidemark_inbox WHERE (" + IDENTITY + ") = (?, ?, ?, ?, ?)";
-    private static final String ADD = "INSERT INTO tidemark_inbox (" + IDENTITY + ", expires_at)"
-            + " VALUES (?, ?, ?, ?, ?, now() + ? * interval '1 millisecond') ON CONFLICT DO NOTHING";
+    private static final String COLUMNS = "group_id, topic, partition, record_offset, timestamp_ms";
+    private static final String VALUES = "?::text, ?::text, ?::integer, ?::bigint, ?::bigint";
+    private static final String FIND = "SELECT FROM tidemark_inbox WHERE (" + COLUMNS + ") = (" + VALUES + ")";
+
+    /** The row of an id has the partition -1, and the id's halves as its offset and timestamp. */
+    private static final String ADD =
+            """
+            INSERT INTO tidemark_inbox (:columns, expires_at)
+            SELECT group_id, topic, known.*, now() + ?::bigint * interval '1 millisecond'
+            FROM (VALUES (:values)) origin (:columns), LATERAL (
+                VALUES (-1, ?::bigint, ?::bigint), (partition, record_offset, timestamp_ms)) known (p, high, low)
+            WHERE high IS NOT NULL AND :durable ON CONFLICT DO NOTHING""".replace(":columns", COLUMNS).replace(":values", VALUES).replace(":durable", Database.DURABLE);
+
     private static final String EXPIRE = """
             DELETE FROM tidemark_inbox WHERE ctid = ANY (ARRAY(
                 SELECT ctid FROM tidemark_inbox WHERE expires_at < now() ORDER BY expires_at LIMIT ?))
@@ -70,6 +83,7 @@ public final class Inbox implements AutoCloseable {
 
     private final DataSource source;
     private final Database database;
+    private final Outages outages;
     private final long retentionMs;
     private final Thread expiry;
     private volatile boolean isClosed;
@@ -77,6 +91,7 @@ public final class Inbox implements AutoCloseable {
     private Inbox(DataSource source, Duration retention) throws SQLException {
         this.source = source;
         database = new Database(source, "tidemark_inbox");
+        outages = new Outages(() -> List.of(source));
         retentionMs = retention.toMillis();
         Runner runner = new Runner("tidemark-inbox", Runner.DETACHED);
         Runnable step = this::expire;
@@ -108,14 +123,14 @@ public final class Inbox implements AutoCloseable {
 
     /** Starts a listener that handles each new record in a transaction. An outage of the database uses no attempts. */
     public <T> Listener start(Listener.Builder<T> listener, Handler<T> handler) {
-        return listener.temporaryIf(Inbox::isOutage).start(message -> {
+        return listener.temporaryIf(this::isOutage).start(message -> {
             try (Connection connection = connect();
                     Transaction transaction = new Transaction(connection)) {
                 if (add(connection, message.group(), message.record())) {
                     handler.handle(connection, withoutSends(message));
                     verify(connection, message.group(), message.record());
-                    transaction.commit();
                 }
+                transaction.commit();
             }
         });
     }
@@ -128,14 +143,16 @@ public final class Inbox implements AutoCloseable {
         }
     }
 
-    private static boolean isOutage(Throwable error) {
+    private boolean isOutage(Throwable error) {
+        if (error instanceof SQLRecoverableException) {
+            return true;
+        }
+        String state = error instanceof SQLException sql ? String.valueOf(sql.getSQLState()) : "";
+        if (state.equals(Outages.READ_ONLY)) {
+            return outages.explainsReadOnlyError();
+        }
         // One slow statement can exceed the socket's timeout. In an outage, the next attempt fails before the handler.
-        return error instanceof SQLRecoverableException
-                || (error instanceof SQLException sql
-                        && OUTAGE_STATES
-                                .matcher(String.valueOf(sql.getSQLState()))
-                                .matches()
-                        && !(sql.getCause() instanceof SocketTimeoutException));
+        return OUTAGE_STATES.matcher(state).matches() && !(error.getCause() instanceof SocketTimeoutException);
     }
 
     /**
@@ -147,10 +164,23 @@ public final class Inbox implements AutoCloseable {
      */
     public boolean add(Connection connection, String group, ConsumedRecord record) throws SQLException {
         Transaction.require(connection, "use the inbox");
-        try (PreparedStatement insert = prepare(connection, ADD, group, record)) {
-            insert.setLong(6, retentionMs);
+        DeadLetter.Origin origin = DeadLetter.Origin.of(record);
+        UUID id = OutboxId.of(record).map(OutboxId::value).orElse(null);
+        @Nullable
+        Object[] values = {
+            retentionMs,
+            group,
+            origin.topic(),
+            origin.partition(),
+            origin.offset(),
+            origin.timestamp(),
+            id == null ? null : id.getMostSignificantBits(),
+            id == null ? null : id.getLeastSignificantBits()
+        };
+        try (PreparedStatement insert = Database.prepare(connection, database.qualify(ADD), values)) {
             insert.setQueryTimeout(LOCK_WAIT_SECONDS);
-            return insert.executeUpdate() == 1;
+            // Release 0.7 stores and looks up only the origin, so a record is new only if both rows are.
+            return insert.executeUpdate() == (id == null ? 1 : 2);
         } catch (SQLException e) {
             String advice = "57014".equals(e.getSQLState())
                     ? "; if a frozen instance has this record in an open transaction, stop it or end its session"
@@ -167,19 +197,14 @@ public final class Inbox implements AutoCloseable {
      * @throws SQLException if the transaction has failed or was rolled back
      */
     public void verify(Connection connection, String group, ConsumedRecord record) throws SQLException {
-        try (PreparedStatement find = prepare(connection, FIND, group, record);
+        DeadLetter.Origin origin = DeadLetter.Origin.of(record);
+        Object[] values = {group, origin.topic(), origin.partition(), origin.offset(), origin.timestamp()};
+        try (PreparedStatement find = Database.prepare(connection, database.qualify(FIND), values);
                 ResultSet found = find.executeQuery()) {
             if (!found.next()) {
                 throw new SQLException("the handler has rolled back the inbox's transaction; throw instead", "25000");
             }
         }
-    }
-
-    private PreparedStatement prepare(Connection connection, String sql, String group, ConsumedRecord record)
-            throws SQLException {
-        DeadLetter.Origin origin = DeadLetter.Origin.of(record);
-        Object[] identity = {group, origin.topic(), origin.partition(), origin.offset(), origin.timestamp()};
-        return Database.prepare(connection, database.qualify(sql), identity);
     }
 
     /** Returns a message that rejects {@link Message#send}, whose records a skipped redelivery would lose. */

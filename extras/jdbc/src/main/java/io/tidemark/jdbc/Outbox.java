@@ -1,6 +1,7 @@
 package io.tidemark.jdbc;
 
 import io.tidemark.client.Client;
+import io.tidemark.client.OutboxId;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.log.TopicPartition;
@@ -8,6 +9,7 @@ import io.tidemark.log.thread.Runner;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -25,16 +27,23 @@ import javax.sql.DataSource;
  * connection.commit();
  * }</pre>
  *
- * <p>A send inserts a row. One of the instances with the same name and database, the <i>relay</i>, publishes the rows
- * and deletes them. Readers of committed records get each record once. Two records of one topic and key keep their
- * order if one transaction sent both, or if the first was committed before the second was sent.
+ * <p>A send inserts a row for this instance's cluster. One of the instances with the same name, database and cluster,
+ * the <i>relay</i>, publishes the rows and deletes them. Readers of committed records get each record once. A restore
+ * of the database can repeat a record, with the same {@link OutboxId}.
+ *
+ * <p>Two records of one topic and key keep their order if one transaction sent both, or if the first was committed
+ * before the second was sent. The exception is a record of an instance that has not reached its cluster since its
+ * start: later records of other instances wait 15 s for it, and then pass it.
  */
 public final class Outbox implements AutoCloseable {
     private final Database database;
-    private final OutboxTable table;
+    private final Sender sender;
+    private final Census census;
     private final Waker waker;
+    private final Monitor monitor;
     private final Relay relay;
     private final Thread wakerThread;
+    private final Thread monitorThread;
     private final Thread relayThread;
 
     private Outbox(Builder settings, Supplier<Client> connector, boolean closesClient) throws SQLException {
@@ -49,13 +58,23 @@ public final class Outbox implements AutoCloseable {
                 .deliveryTimeout(sendTimeout)
                 .blockTimeout(sendTimeout);
         database = new Database(settings.source, "tidemark_outbox");
-        table = new OutboxTable(database, settings.name);
+        OutboxSql sql = new OutboxSql(database, settings.name, settings.takeover);
+        RelayDatabase relayDatabase = new RelayDatabase(database);
+        GroupTable groups = new GroupTable(sql);
+        Writer writer = new Writer(groups);
+        sender = new Sender(sql, relayDatabase, writer);
+        census = new Census(sql);
+        OutboxTable table = new OutboxTable(sql, groups, relayDatabase, writer, census);
         waker = new Waker(partition.topic());
-        relay = new Relay(new Relay.Setup(table, partition, producer, settings.takeover), waker, connector);
+        Relay.Setup setup = new Relay.Setup(table, groups, writer, partition, producer, settings.takeover);
+        relay = new Relay(setup, waker, connector, settings.adoptsRows);
+        monitor = new Monitor(writer, census, relay::hasSeenRows, settings.takeover);
         wakerThread = new Runner("tidemark-outbox-waker-" + settings.name, Runner.DETACHED).newThread(waker::run);
+        monitorThread = new Runner("tidemark-outbox-monitor-" + settings.name, Runner.DETACHED).newThread(monitor::run);
         relayThread = new Runner("tidemark-outbox-" + settings.name, Runner.DETACHED)
                 .newThread(relay::run, () -> relay.cleanUp(closesClient));
         wakerThread.start();
+        monitorThread.start();
         relayThread.start();
     }
 
@@ -74,15 +93,16 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
-     * Adds a record to the connection's transaction. It contacts no broker, and also works after {@link #close}.
+     * Adds a record to the connection's transaction. It contacts no broker, and also works after {@link #close}. If
+     * the transaction has {@code synchronous_commit = off}, it gets {@code local}.
      *
      * @param record without a timestamp, it gets the time at which it is published
-     * @throws IllegalStateException if the connection commits automatically
+     * @throws IllegalStateException if the connection commits automatically, or is to another database than the relay's
      * @throws IllegalArgumentException if the topic's name is invalid, or the record exceeds 15 MiB
      */
     public void send(Connection connection, ProducerRecord record) throws SQLException {
         Transaction.require(connection, "send through the outbox");
-        table.insert(connection, record);
+        sender.send(connection, record);
         waker.onSent();
     }
 
@@ -100,16 +120,24 @@ public final class Outbox implements AutoCloseable {
     }
 
     /**
+     * Returns the rows that have waited some seconds for other clusters, as this instance last counted them. {@link
+     * #status} ignores them. Makes no query, and never blocks.
+     */
+    public List<OtherCluster> otherClusters() {
+        return census.others();
+    }
+
+    /**
      * Gives the relay 2 s for a last batch, and ends the threads. Other rows stay for another instance. Returns within
      * 5 s, even if the data source ignores interrupts; the relay's thread then ends when that call does. Idempotent.
      */
     @Override
     public void close() {
         waker.stop(wakerThread);
+        monitor.stop(monitorThread);
         relay.stop();
         LockSupport.unpark(relayThread);
-        database.stop(relayThread);
-        database.stop(wakerThread);
+        database.stop(relayThread, monitorThread, wakerThread);
     }
 
     /** The settings of an outbox. Not thread-safe. */
@@ -118,6 +146,7 @@ public final class Outbox implements AutoCloseable {
         private final String name;
         private ProducerConfig producer = ProducerConfig.builder().build();
         private Duration takeover = Duration.ofSeconds(10);
+        private boolean adoptsRows;
 
         private Builder(DataSource source, String name) {
             this.source = source;
@@ -130,7 +159,17 @@ public final class Outbox implements AutoCloseable {
             return this;
         }
 
-        /** Sets the time after which a silent relay is replaced. */
+        /**
+         * True makes this instance take the rows that wait for other clusters, once, when it first reaches its own. It
+         * publishes them before its later rows. That suits a cluster that is new at each start. Beside a cluster that
+         * still exists, it takes records from that cluster. The default is false.
+         */
+        public Builder adoptRows(boolean adopts) {
+            adoptsRows = adopts;
+            return this;
+        }
+
+        /** Sets the time after which a silent relay is replaced, and a silent writer's lease ends. */
         Builder takeover(Duration timeout) {
             takeover = timeout;
             return this;

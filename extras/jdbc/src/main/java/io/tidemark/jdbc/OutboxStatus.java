@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * What one instance knows about its {@link Outbox}.
  *
  * @param isRelay whether this instance publishes the rows
- * @param oldestAge the age of the oldest row that this instance last saw, or zero if it saw none
+ * @param oldestAge the age of the oldest row for its cluster that this instance last saw, or zero if it saw none
  * @param held the rows that cannot be published. Only the relay knows them
  * @param error why this instance cannot use the database or the cluster, or null
  */
@@ -22,7 +22,7 @@ public record OutboxStatus(
      *
      * @param id its id in the table {@code tidemark_outbox}
      * @param topic the topic of its record
-     * @param holdsTopic whether the whole topic waits, and not only the later rows of its key
+     * @param holdsTopic whether the whole topic waits, and not only the later rows of its key, if it has one
      * @param error the reason
      */
     public record HeldRow(long id, String topic, boolean holdsTopic, String error) {

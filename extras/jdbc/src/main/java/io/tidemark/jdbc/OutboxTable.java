@@ -1,129 +1,183 @@
 package io.tidemark.jdbc;
 
-import io.tidemark.client.ProducerRecord;
-import io.tidemark.log.TopicPartition;
-import java.sql.Connection;
-import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
-/** The statements on the rows of one outbox. Thread-safe. */
+/** The relay's statements on the rows of this instance's cluster. Thread-safe. */
 final class OutboxTable {
     static final int ROWS_MAX = 2000;
     private static final int BATCH_BYTES = 1 << 20;
-    /** No topic accepts more, and the relay must hold a row in its heap. */
-    private static final int RECORD_BYTES_MAX = 15 << 20;
     /** How many of a topic's rows a read examines, in search of keys that are not held. */
     private static final int SCAN_ROWS_MAX = 100_000;
 
     private static final int TOPICS_MAX = 10_000;
 
-    private static final String INSERT = """
-            INSERT INTO tidemark_outbox (name, topic, partition, timestamp_ms, key, value, headers)
-            VALUES (?, ?, ?, ?, ?, ?, ?)""";
+    /** The {@link Census}'s floor ends at once when its row is moved or deleted. */
+    private static final String OWN = """
+            own AS MATERIALIZED (
+                SELECT given.cluster, coalesce((
+                    SELECT id FROM tidemark_outbox r WHERE id = ?::bigint AND :cluster <> given.cluster), 0) AS floor
+                FROM (SELECT ?::text AS cluster) given)
+            """;
 
-    /** Steps through the index from topic to topic, so its cost does not depend on the backlog. */
-    private static final String HEADS = """
-            WITH RECURSIVE head AS (
-                SELECT name, cluster_id, suffix, '' COLLATE "C" AS topic, 0::bigint AS id, now() AS created_at
-                FROM tidemark_outbox_group WHERE name = ?
-                UNION ALL
-                SELECT head.name, head.cluster_id, head.suffix, later.* FROM head, LATERAL (
-                    SELECT topic, id, created_at FROM tidemark_outbox
-                    WHERE name = head.name AND topic > head.topic ORDER BY topic, id LIMIT 1) later)
-            SELECT cluster_id, suffix, topic, id, (extract(epoch FROM clock_timestamp() - created_at) * 1000)::bigint
-            FROM head LIMIT ?""";
+    private static final String BYTES = "coalesce(length(key), 0) + coalesce(length(value), 0) + length(headers)";
 
     /**
-     * With an equality in place of BETWEEN, the planner may walk the primary key through other topics' rows. For an
-     * empty array of ids, it may walk the whole other index.
+     * Steps through the index from topic to topic, so its cost does not depend on the backlog. An instance that does
+     * not know its cluster sees all rows.
      */
-    private static final String READ = """
-            WITH held AS MATERIALIZED (SELECT id, topic, key FROM tidemark_outbox WHERE id = ANY (? || 0::bigint))
+    private static final String HEADS = "WITH RECURSIVE " + OWN + """
+            , topics AS (
+                SELECT '' COLLATE "C" AS topic
+                UNION ALL
+                SELECT later.topic FROM topics, LATERAL (
+                    SELECT topic FROM tidemark_outbox
+                    WHERE name = :name AND topic > topics.topic ORDER BY topic, id LIMIT 1) later)
+            SELECT cluster_id, suffix, :database, topics.topic, head.id,
+                (extract(epoch FROM clock_timestamp() - head.created_at) * 1000)::bigint
+            FROM tidemark_outbox_group, (SELECT * FROM topics LIMIT ?) topics LEFT JOIN LATERAL (
+                SELECT id, created_at FROM tidemark_outbox r
+                WHERE name = :name AND (topic, id) > (topics.topic, (SELECT floor FROM own)) AND topic <= topics.topic
+                    AND (SELECT cluster FROM own) IN ('', :cluster)
+                ORDER BY topic, id LIMIT 1) head ON true
+            WHERE name = :name""";
+
+    /**
+     * With an equality for the topic, the planner may walk the primary key through other topics' rows. For an empty
+     * array of ids, it may walk the whole other index.
+     */
+    private static final String READ = "WITH " + OWN + """
+            , held AS MATERIALIZED (
+                SELECT id, topic, key FROM tidemark_outbox WHERE id = ANY (?::bigint[] || 0::bigint))
             SELECT * FROM (
                 SELECT free.*, sum(bytes) OVER (ORDER BY id) - bytes AS bytes_before
-                FROM unnest(?) wanted, LATERAL (
-                    SELECT *, coalesce(length(key), 0) + coalesce(length(value), 0) + length(headers) AS bytes
-                    FROM (SELECT * FROM tidemark_outbox WHERE name = ? AND topic BETWEEN wanted AND wanted
-                          ORDER BY topic, id LIMIT ?) r
+                FROM unnest(?::text[]) wanted, LATERAL (
+                    SELECT *, :bytes AS bytes
+                    FROM (
+                        SELECT * FROM (
+                            SELECT *, :cluster AS cluster FROM tidemark_outbox r
+                            WHERE name = :name AND (topic, id) > (wanted, (SELECT floor FROM own)) AND topic <= wanted
+                            ORDER BY topic, id OFFSET 0) r
+                        WHERE cluster = (SELECT cluster FROM own)
+                            OR (left(cluster, 1) = '/' AND cluster <> ALL (?::text[]))
+                        ORDER BY topic, id LIMIT ?) r
                     WHERE NOT EXISTS (
-                        SELECT FROM held WHERE topic = r.topic AND id <= r.id AND key IS NOT DISTINCT FROM r.key)
+                        SELECT FROM held WHERE topic = r.topic AND id <= r.id AND (key = r.key OR id = r.id))
                     ORDER BY topic, id LIMIT ?) free) batch
-            WHERE bytes_before < ? ORDER BY id""";
+            WHERE bytes_before < ? ORDER BY id""".replace(":bytes", BYTES);
 
     /** IS TRUE makes the planner hash the nonces, whatever its statistics say. */
-    private static final String DELETE =
-            "DELETE FROM tidemark_outbox WHERE id = ANY (?) AND (nonce IN (SELECT unnest(?))) IS TRUE";
+    private static final String DELETE = """
+            DELETE FROM tidemark_outbox
+            WHERE id = ANY (?::bigint[]) AND (nonce IN (SELECT unnest(?::bigint[]))) IS TRUE""";
 
     private static final String DELETE_RECEIPT = """
             DELETE FROM tidemark_outbox
-            WHERE id = ANY (?) AND (SELECT sum(nonce) FROM tidemark_outbox WHERE id = ANY (?)) = ?""";
+            WHERE id = ANY (?::bigint[])
+                AND (SELECT sum(nonce) FROM tidemark_outbox WHERE id = ANY (?::bigint[])) = ?::bigint""";
 
-    private static final String CLAIM = """
-            DELETE FROM tidemark_outbox_group WHERE name = ? AND cluster_id <> ?;
-            INSERT INTO tidemark_outbox_group (name, cluster_id) VALUES (?, ?) ON CONFLICT DO NOTHING""";
+    private static final String LAST_ID = "SELECT coalesce(max(id), 0) FROM tidemark_outbox";
 
-    /** The consumer group that relays the outbox. Its cluster's id is empty until an instance has connected. */
-    record Owner(String clusterId, String groupSuffix) {}
+    /** Inserts the rows again, because the role may lack UPDATE. Returns the last id that it has examined. */
+    private static final String ADOPT = """
+            WITH page AS MATERIALIZED (
+                SELECT id FROM (
+                    SELECT id, sum(:bytes) OVER (ORDER BY id) - (:bytes) AS bytes_before
+                    FROM (SELECT * FROM tidemark_outbox WHERE id > ?::bigint ORDER BY id LIMIT ?) later) counted
+                WHERE bytes_before < ?),
+            old AS (
+                DELETE FROM tidemark_outbox r
+                WHERE id = ANY (ARRAY(SELECT id FROM page)) AND (name = :name) IS TRUE
+                    AND left(:tag, 1) <> '/' AND :tag <> ?::text
+                RETURNING *),
+            new AS (
+                INSERT INTO tidemark_outbox (
+                    id, nonce, created_at, name, topic, partition, timestamp_ms, key, value, headers)
+                OVERRIDING SYSTEM VALUE
+                SELECT id, nonce, created_at, name, topic, partition, timestamp_ms, key, value, overlay(
+                    set_byte(headers, 23, length(tag)) PLACING tag FROM 25 FOR get_byte(headers, 23))
+                FROM old, convert_to(?::text, 'UTF8') tag)
+            SELECT id FROM page ORDER BY id DESC LIMIT 1""".replace(":bytes", BYTES).replace(":tag", Destination.TAG);
+
+    /**
+     * The outbox's row in {@code tidemark_outbox_group}.
+     *
+     * @param clusterId the cluster of rows without one. It is empty until an instance has connected
+     */
+    record Group(String clusterId, String suffix) {}
 
     /** The first row of a topic. */
-    record Head(Owner owner, String topic, long id, long ageMs) {}
+    record Head(String topic, long id, long ageMs) {}
 
-    /** What waited in the table at a time. */
-    record Survey(Owner owner, List<Head> heads, long atNs) {}
+    /**
+     * What waited in the table at a time.
+     *
+     * @param hasRows whether there were rows for any cluster
+     */
+    record Survey(Group group, List<Head> heads, boolean hasRows, long atNs) {}
 
-    private final Database database;
-    private final String name;
-
-    OutboxTable(Database database, String name) {
-        this.database = database;
-        this.name = name;
-    }
-
-    void insert(Connection connection, ProducerRecord record) throws SQLException {
-        // The constructor validates the name.
-        String topic = new TopicPartition(record.topic(), 0).topic();
-        byte[] headers = Row.encode(record.headers());
-        long bytes = length(record.key()) + length(record.value()) + headers.length;
-        if (bytes > RECORD_BYTES_MAX) {
-            throw new IllegalArgumentException("the record exceeds 15 MiB: topic=" + topic + ", bytes=" + bytes);
-        }
-        @Nullable
-        Object[] values = {name, topic, record.partition(), record.timestamp(), record.key(), record.value(), headers};
-        try (PreparedStatement insert = Database.prepare(connection, database.qualify(INSERT), values)) {
-            insert.executeUpdate();
+    /** A topic with rows. The id of its head is 0 if none of them is for this cluster. */
+    private record Line(Group group, String database, Head head) {
+        static Line read(ResultSet row) throws SQLException {
+            Head head = new Head(row.getString(4), row.getLong(5), row.getLong(6));
+            return new Line(new Group(row.getString(1), row.getString(2)), row.getString(3), head);
         }
     }
 
-    private static long length(byte @Nullable [] bytes) {
-        return bytes == null ? 0 : bytes.length;
+    private final OutboxSql sql;
+    private final GroupTable groups;
+    private final RelayDatabase relayDatabase;
+    private final Writer writer;
+    private final Census census;
+    private final String heads;
+
+    OutboxTable(OutboxSql sql, GroupTable groups, RelayDatabase relayDatabase, Writer writer, Census census) {
+        this.sql = sql;
+        this.groups = groups;
+        this.relayDatabase = relayDatabase;
+        this.writer = writer;
+        this.census = census;
+        heads = HEADS.replace(":database", relayDatabase.expression());
     }
 
     Survey survey() throws SQLException {
-        Database.RowReader<Head> reader = row -> new Head(
-                new Owner(row.getString(1), row.getString(2)), row.getString(3), row.getLong(4), row.getLong(5));
-        List<Head> heads = database.query(database.qualify(HEADS), reader, name, TOPICS_MAX);
-        if (heads.isEmpty()) {
-            String register = "INSERT INTO tidemark_outbox_group (name) VALUES (?) ON CONFLICT DO NOTHING;";
-            heads = database.query(database.qualify(register + HEADS), reader, name, name, TOPICS_MAX);
+        Object[] values = {census.floor(), writer.clusterId(), TOPICS_MAX};
+        List<Line> lines = sql.query(heads, Line::read, values);
+        if (lines.isEmpty()) {
+            groups.register();
+            lines = sql.query(heads, Line::read, values);
         }
-        // The first result only starts the recursion.
-        return new Survey(heads.get(0).owner(), heads.subList(1, heads.size()), System.nanoTime());
+        if (lines.isEmpty()) {
+            throw new SQLException("the outbox's row in tidemark_outbox_group was deleted");
+        }
+        relayDatabase.onSeen(lines.get(0).database);
+        List<Head> own =
+                lines.stream().map(Line::head).filter(head -> head.id != 0).toList();
+        // One line only starts the recursion.
+        return new Survey(lines.get(0).group, own, lines.size() > 1, System.nanoTime());
     }
 
-    void claim(String clusterId) throws SQLException {
-        database.execute(database.qualify(CLAIM), name, clusterId, name, clusterId);
-    }
-
-    /** Returns the first rows of each topic, by ascending id, without the held rows and later ones of their keys. */
-    List<Row> read(List<String> topics, List<Long> heldIds, int rowsMax) throws SQLException {
+    /**
+     * Returns the first rows of each topic, by ascending id, without the held rows and later ones of their keys. That
+     * includes rows whose cluster is unknown, unless they have one of the given tokens.
+     */
+    List<Row> read(List<String> topics, List<Long> heldIds, List<String> skippedTokens, int rowsMax)
+            throws SQLException {
         if (topics.isEmpty()) {
             return List.of();
         }
-        int share = Math.max(1, rowsMax / topics.size());
-        Object[] values = {array(heldIds), topics.toArray(String[]::new), name, SCAN_ROWS_MAX, share, BATCH_BYTES};
-        return database.query(database.qualify(READ), Row::read, values);
+        Object[] values = {
+            census.floor(),
+            writer.clusterId(),
+            array(heldIds),
+            topics.toArray(String[]::new),
+            skippedTokens.toArray(String[]::new),
+            SCAN_ROWS_MAX,
+            Math.max(1, rowsMax / topics.size()),
+            BATCH_BYTES
+        };
+        return sql.query(READ, Row::read, values);
     }
 
     /** Deletes those of the rows that still exist. An operator may have deleted others. */
@@ -131,7 +185,7 @@ final class OutboxTable {
         long[] ids = rows.stream().mapToLong(Row::id).toArray();
         long[] nonces = rows.stream().mapToLong(Row::nonce).toArray();
         if (ids.length > 0) {
-            database.execute(database.qualify(DELETE), ids, nonces);
+            sql.execute(DELETE, ids, nonces);
         }
     }
 
@@ -139,7 +193,18 @@ final class OutboxTable {
     void delete(Receipt receipt) throws SQLException {
         long[] ids = array(receipt.ids());
         if (ids.length > 0) {
-            database.execute(database.qualify(DELETE_RECEIPT), ids, ids, receipt.nonceSum());
+            sql.execute(DELETE_RECEIPT, ids, ids, receipt.nonceSum());
+        }
+    }
+
+    /** Gives the rows of all other clusters to this one. They keep their ids, and so their order. */
+    void adopt() throws SQLException {
+        String clusterId = writer.clusterId();
+        groups.adopt(clusterId);
+        long lastId = sql.query(LAST_ID, row -> row.getLong(1)).get(0);
+        for (long id = 0; id < lastId; ) {
+            List<Long> end = sql.query(ADOPT, row -> row.getLong(1), id, ROWS_MAX, BATCH_BYTES, clusterId, clusterId);
+            id = end.isEmpty() ? lastId : end.get(0);
         }
     }
 

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps an instance in the outbox's group, and runs a {@link Term} while it owns the partition. After any error it
  * leaves the group, so that an instance without that problem takes over. Owned by its thread, except for
- * {@link #status} and {@link #stop}.
+ * {@link #status}, {@link #hasSeenRows} and {@link #stop}.
  */
 final class Relay implements ConsumerRebalanceListener {
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
@@ -37,11 +37,16 @@ final class Relay implements ConsumerRebalanceListener {
     private static final long WARNING_INTERVAL_NS = TimeUnit.SECONDS.toNanos(30);
 
     /** The parts and settings of an outbox. */
-    record Setup(OutboxTable table, TopicPartition partition, ProducerConfig.Builder producer, Duration takeover) {}
+    record Setup(
+            OutboxTable table,
+            GroupTable groups,
+            Writer writer,
+            TopicPartition partition,
+            ProducerConfig.Builder producer,
+            Duration takeover) {}
 
     private final Setup setup;
     private final Waker waker;
-    private final Claim claim;
     private final Supplier<Client> connector;
     private volatile Survey survey;
     private volatile @Nullable Client client;
@@ -49,22 +54,24 @@ final class Relay implements ConsumerRebalanceListener {
     private volatile @Nullable Term term;
     private volatile @Nullable Throwable failure;
     private volatile boolean isStopped;
+    private boolean mustAdopt;
     private long warnAtNs = System.nanoTime();
 
-    Relay(Setup setup, Waker waker, Supplier<Client> connector) throws SQLException {
+    Relay(Setup setup, Waker waker, Supplier<Client> connector, boolean adoptsRows) throws SQLException {
         this.setup = setup;
         this.waker = waker;
-        claim = new Claim(setup);
+        this.mustAdopt = adoptsRows;
         this.connector = connector;
         survey = setup.table.survey();
     }
 
     void run() {
-        while (!isStopped) {
+        // The first round runs even after a stop, so that the rows of a short job get their cluster.
+        do {
             try {
                 leave();
                 pauseAfterFailure();
-                if (!isStopped) {
+                if (!isStopped || failure == null) {
                     serve();
                 }
             } catch (Throwable e) {
@@ -72,7 +79,7 @@ final class Relay implements ConsumerRebalanceListener {
                 failure = e;
                 Runner.pause();
             }
-        }
+        } while (!isStopped);
     }
 
     private void pauseAfterFailure() {
@@ -86,16 +93,27 @@ final class Relay implements ConsumerRebalanceListener {
         }
     }
 
-    private void serve() throws SQLException, InterruptedException {
-        survey = setup.table.survey();
-        OutboxTable.Owner owner = survey.owner();
+    private Client connect() throws SQLException {
         Client known = client;
         Client connected = known == null || known.isFailed() ? connector.get() : known;
         client = connected;
-        if (!claim.require(survey, connected.admin().describeCluster().clusterId())) {
-            return;
+        setup.writer.onConnected(connected.admin().describeCluster().clusterId());
+        setup.writer.store();
+        if (mustAdopt) {
+            setup.table.adopt();
+            mustAdopt = false;
         }
-        Consumer member = join(connected, owner.groupSuffix());
+        return connected;
+    }
+
+    private void serve() throws SQLException {
+        survey = setup.table.survey();
+        Client connected = connect();
+        if (survey.group().clusterId().isEmpty()) {
+            setup.groups.nameCluster(setup.writer.clusterId());
+        }
+        String suffix = survey.group().suffix();
+        Consumer member = join(connected, suffix);
         boolean isBusy = false;
         boolean isLast = false;
         while (!isLast) {
@@ -106,7 +124,7 @@ final class Relay implements ConsumerRebalanceListener {
                 term = new Term(setup, connected, member);
             }
             survey = setup.table.survey();
-            if (!survey.owner().equals(owner)) {
+            if (!survey.group().suffix().equals(suffix)) {
                 return;
             }
             Term own = term;
@@ -185,6 +203,12 @@ final class Relay implements ConsumerRebalanceListener {
 
     void cleanUp(boolean closesClient) {
         leave();
+        try {
+            Thread.interrupted();
+            setup.writer.close();
+        } catch (SQLException | RuntimeException e) {
+            LOG.warn("the rows that were sent without a broker go to the cluster that the database names", e);
+        }
         Client connected = client;
         if (closesClient && connected != null) {
             connected.close(Duration.ZERO);
@@ -197,6 +221,10 @@ final class Relay implements ConsumerRebalanceListener {
         if (member != null) {
             member.wakeup();
         }
+    }
+
+    boolean hasSeenRows() {
+        return survey.hasRows();
     }
 
     OutboxStatus status() {

@@ -29,6 +29,7 @@ final class Term implements AutoCloseable {
     private final GroupPositions membership;
 
     private final Holds holds = new Holds();
+    private final UnconnectedWriters unconnected;
     private @Nullable Producer producer;
     private long position;
     private long committedPosition;
@@ -36,6 +37,7 @@ final class Term implements AutoCloseable {
     Term(Relay.Setup setup, Client client, Consumer consumer) throws SQLException {
         this.setup = setup;
         this.client = client;
+        unconnected = new UnconnectedWriters(setup.takeover());
         // Otherwise the consumer keeps its former generation, because not all of its wake records were committed.
         consumer.seekToCommitted();
         membership = consumer.groupPositions();
@@ -56,16 +58,22 @@ final class Term implements AutoCloseable {
     boolean relay(Survey survey, @Nullable OffsetAndMetadata wakePosition) throws SQLException {
         position = wakePosition == null ? position : wakePosition.offset();
         holds.check(survey, client.admin());
-        List<Row> rows = setup.table().read(holds.freeTopics(survey), holds.idsExcept(null), OutboxTable.ROWS_MAX);
+        List<Row> rows = read(holds.freeTopics(survey), null, OutboxTable.ROWS_MAX);
         if (!rows.isEmpty()) {
             publish(rows, null);
         }
         Holds.Hold due = holds.due(survey.atNs()).orElse(null);
         if (due != null) {
-            publish(setup.table().read(List.of(due.row().topic()), holds.idsExcept(due), 1), due);
+            publish(read(List.of(due.row().topic()), due, 1), due);
             holds.release(due);
         }
         return !rows.isEmpty() || due != null;
+    }
+
+    private List<Row> read(List<String> topics, Holds.@Nullable Hold retried, int rowsMax) throws SQLException {
+        long nowNs = System.nanoTime();
+        List<Row> rows = setup.table().read(topics, holds.idsExcept(retried), unconnected.overdue(nowNs), rowsMax);
+        return unconnected.publishable(rows, nowNs);
     }
 
     /** Commits the last wake records, so that an idle group shows no lag. */
@@ -113,7 +121,7 @@ final class Term implements AutoCloseable {
         Map<Row, Throwable> failures = new ConcurrentSkipListMap<>(Comparator.comparingLong(Row::id));
         for (Row row : rows) {
             try {
-                sender.send(row.record(), (stored, error) -> {
+                sender.send(row.toPublish(), (stored, error) -> {
                     if (error != null) {
                         failures.put(row, error);
                     }

@@ -10,6 +10,7 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.IsolationLevel;
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.coordination.Await;
@@ -18,6 +19,8 @@ import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.log.thread.Runner;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -26,6 +29,7 @@ import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -113,16 +117,40 @@ abstract class DatabaseCase {
         return Sql.run(pool, statement);
     }
 
+    static void send(Outbox outbox, DataSource source, ProducerRecord... records) throws SQLException {
+        try (Connection connection = source.getConnection()) {
+            connection.setAutoCommit(false);
+            for (ProducerRecord record : records) {
+                outbox.send(connection, record);
+            }
+            connection.commit();
+        }
+    }
+
+    /** Inserts a row without headers, as release 0.7 does. */
+    void sendAsEarlierRelease(String value) {
+        sql("INSERT INTO tidemark_outbox (name, topic, key, value, headers) VALUES ('%1$s', '%1$s', 'k', '%2$s', '')"
+                .formatted(name, value));
+    }
+
+    void awaitRows(String... ids) {
+        await(List.of(ids), () -> sql("SELECT id FROM tidemark_outbox ORDER BY id"));
+    }
+
     static <T> void await(T expected, Supplier<T> actual) {
         Await.until(() -> expected + ", but was " + actual.get(), () -> expected.equals(actual.get()), Runner::pause);
     }
 
     /** Returns a topic's committed records. */
     static List<ConsumedRecord> records(String topic) {
+        return records(client, topic);
+    }
+
+    static List<ConsumedRecord> records(Client cluster, String topic) {
         ConsumerConfig config = ConsumerConfig.builder()
                 .isolationLevel(IsolationLevel.READ_COMMITTED)
                 .build();
-        try (Consumer consumer = client.consumer(config)) {
+        try (Consumer consumer = cluster.consumer(config)) {
             consumer.assign(topic);
             List<ConsumedRecord> records = new ArrayList<>();
             consumer.readBarrier(consumer.assignment())
@@ -135,7 +163,11 @@ abstract class DatabaseCase {
     }
 
     static List<String> values(String topic) {
-        return records(topic).stream()
+        return values(client, topic);
+    }
+
+    static List<String> values(Client cluster, String topic) {
+        return records(cluster, topic).stream()
                 .map(record -> new String(record.value(), 0, Math.min(8, record.value().length), UTF_8))
                 .toList();
     }

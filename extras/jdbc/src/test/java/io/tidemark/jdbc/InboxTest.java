@@ -7,15 +7,23 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Listener;
 import io.tidemark.client.Message;
+import io.tidemark.client.OutboxId;
 import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordHeader;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.ResendOptions;
+import io.tidemark.client.Topic;
+import io.tidemark.client.ValueCodec;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,6 +85,72 @@ class InboxTest extends DatabaseCase {
         assertEquals(1, forwarded.size());
         producer.send(topic.record("k", "next").withHeaders(forwarded)).join();
         await(4, () -> bills().size());
+    }
+
+    private static ProducerRecord withId(ProducerRecord record, OutboxId id) {
+        return record.withHeaders(List.of(id.toHeader(record)));
+    }
+
+    @Test
+    void shouldSkipAKnownIdThroughARetryAndAResendToAnotherTopic() {
+        String dead = name + ".dead";
+        Topic<String> other = Topic.of(name + "-other", ValueCodec.utf8());
+        List.of(dead, other.name()).forEach(created -> client.admin().createTopic(created, 1, 1));
+        List<Optional<OutboxId>> seen = new CopyOnWriteArrayList<>();
+        Inbox.Handler<String> handler = (connection, message) -> {
+            seen.add(OutboxId.of(message.record()));
+            if (message.record().topic().equals(name) && message.value().equals("v")) {
+                throw new IOException("broken");
+            }
+            bill(connection, message);
+        };
+        Listener first = closing(inbox.start(
+                client.listen(topic, name).retryAfter(Duration.ofMillis(1)).deadLetters(dead), handler));
+        OutboxId id = new OutboxId(UUID.randomUUID());
+        ProducerRecord sent = withId(topic.record("k", "v"), id);
+        producer.send(sent).join();
+        await(1, () -> records(dead).size());
+        first.close();
+        client.resendDeadLetters(dead, new ResendOptions(other.name(), false, 1));
+        Listener second = closing(inbox.start(client.listen(other, name), handler));
+        awaitHandled(1, second);
+        assertEquals(Collections.nCopies(3, Optional.of(id)), seen);
+        second.close();
+
+        // The row is published again. Then an application copies its header to another record.
+        producer.send(sent).join();
+        producer.send(topic.record("k", "next").withHeaders(List.of(id.toHeader(sent))))
+                .join();
+        awaitHandled(2, closing(inbox.start(client.listen(topic, name), InboxTest::bill)));
+        assertEquals(List.of(name + " v", name + " next"), bills());
+    }
+
+    // Release 0.7 ignores the id. It inserts the position, and skips the record if that row exists.
+    @Test
+    void shouldShareItsTableWithTheEarlierRelease() {
+        for (String value : List.of("old", "new")) {
+            producer.send(withId(topic.record("k", value).withTimestamp(7), new OutboxId(UUID.randomUUID())))
+                    .join();
+        }
+        String add = "INSERT INTO tidemark_inbox VALUES ('%1$s', '%1$s', 0, %2$d, 7, now() + '1h')"
+                + " ON CONFLICT DO NOTHING RETURNING 1";
+        assertEquals(List.of("1"), sql(add.formatted(name, 0)));
+        awaitHandled(2, closing(inbox.start(client.listen(topic, name), InboxTest::bill)));
+
+        assertEquals(List.of(name + " new"), bills());
+        assertEquals(List.of(), sql(add.formatted(name, 1)));
+    }
+
+    @Test
+    void shouldUseAnAttemptForAWriteInAReadOnlyTransaction() {
+        client.admin().createTopic(name + ".dead", 1, 1);
+        closing(inbox.start(
+                client.listen(topic, name).attempts(1).deadLetters(name + ".dead"), (connection, message) -> {
+                    Sql.run(connection, "SET TRANSACTION READ ONLY");
+                    bill(connection, message);
+                }));
+        producer.send(topic, "k", "v").join();
+        await(List.of("v"), () -> values(name + ".dead"));
     }
 
     @Test

@@ -8,6 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Admin;
+import io.tidemark.client.Client;
 import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.watchdog.TestSeed;
@@ -22,6 +23,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -68,6 +70,7 @@ class OutboxFaultTest {
     private final PGSimpleDataSource source = new PGSimpleDataSource();
     private LocalPostgres postgres;
     private String address;
+    private Client client;
     private Admin admin;
     private Process broker;
 
@@ -104,7 +107,8 @@ class OutboxFaultTest {
         Broker first = BrokerProcess.start(1, directory, postgres.uri("c"));
         opened.push(first::abort);
         address = first.address();
-        admin = first.client().admin();
+        client = first.client();
+        admin = client.admin();
         await(3, () -> admin.describeCluster().brokers().size());
         admin.createTopic(Shop.ORDERS.name(), 3, 3);
         for (int i = 0; i < 3; i++) {
@@ -153,6 +157,9 @@ class OutboxFaultTest {
                 sql("SELECT id FROM (SELECT id, lag(id) OVER (PARTITION BY customer ORDER BY number) FROM bills) b"
                         + " WHERE id < lag"),
                 "out of order");
+        // The inbox would hide a repeated record.
+        List<String> published = DatabaseCase.values(client, Shop.ORDERS.name());
+        assertEquals(Set.copyOf(published).size(), published.size(), "published twice");
     }
 
     private void inject(String fault) throws Exception {

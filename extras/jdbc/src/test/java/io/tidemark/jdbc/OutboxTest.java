@@ -2,21 +2,23 @@ package io.tidemark.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.DeadLetter;
 import io.tidemark.client.NewTopic;
+import io.tidemark.client.OutboxId;
 import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.RecordHeader;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
-import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.jdbc.OutboxStatus.HeldRow;
 import io.tidemark.watchdog.Sampled;
 import java.lang.reflect.Proxy;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
@@ -24,6 +26,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -35,7 +38,6 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -48,19 +50,6 @@ class OutboxTest extends DatabaseCase {
     private Outbox start(Steps steps) throws SQLException {
         return closing(
                 Outbox.builder(steps.watch(DataSource.class, pool), name).start(steps.watch(Client.class, client)));
-    }
-
-    private static void send(Outbox outbox, DataSource source, ProducerRecord... records) throws SQLException {
-        try (Connection connection = source.getConnection()) {
-            for (ProducerRecord record : records) {
-                outbox.send(connection, record);
-            }
-            connection.commit();
-        }
-    }
-
-    private void awaitRows(String... ids) {
-        await(List.of(ids), () -> sql("SELECT id FROM tidemark_outbox ORDER BY id"));
     }
 
     private static void awaitHeld(Outbox outbox, Long... ids) {
@@ -85,23 +74,53 @@ class OutboxTest extends DatabaseCase {
         assertEquals(List.of("early", "late"), values(name));
     }
 
+    // The first relay freezes with a row that it has read, until its successor has published that row.
     @Test
-    void shouldPublishOnlyInTheLatestClusterUntilThatOneStops(@TempDir Path directory) throws SQLException {
-        Outbox first = closing(
-                Outbox.builder(pool, name).takeover(Duration.ofSeconds(2)).start(client));
-        await(true, () -> first.status().isRelay());
-        try (LocalBrokers others = new LocalBrokers(directory);
-                Client other = Client.connect(startBroker(others, 1).address());
-                Outbox second = Outbox.builder(pool, name).start(other)) {
-            other.admin().createTopic(name, 1, 1);
-            await(true, () -> second.status().isRelay());
-            await(true, () -> String.valueOf(first.status().error()).contains("its own outbox name"));
-            send(first, pool, topic.record("k", "there"));
-            awaitRows();
-        }
-        send(first, pool, topic.record("k", "here"));
+    void shouldFenceARelayThatWasReplaced() throws Exception {
+        sendWithoutRelay(topic.record("k", "once"));
+        CompletableFuture<?> hasRead = new CompletableFuture<>();
+        CompletableFuture<?> isReplaced = new CompletableFuture<>();
+        CompletableFuture<?> hasTried = new CompletableFuture<>();
+        Steps steps = step -> {
+            if (step.equals("read") && hasRead.complete(null)) {
+                isReplaced.get();
+            } else if (isReplaced.isDone() && step.matches("commitTransaction|closeWithoutCommit")) {
+                hasTried.complete(null);
+            }
+        };
+        closing(Outbox.builder(steps.watch(DataSource.class, schema(pool.getSchema())), name)
+                .takeover(Duration.ofSeconds(1))
+                .start(steps.watch(Client.class, client)));
+        await(true, hasRead::isDone);
+        start(pool);
         awaitRows();
-        assertEquals(List.of("here"), values(name));
+
+        isReplaced.complete(null);
+        await(true, hasTried::isDone);
+        assertEquals(List.of("once"), values(name));
+    }
+
+    // The relay fails between the commit of its batch and the deletion of the rows.
+    @Test
+    void shouldDeleteTheRowsOfTheLastReceipt() throws SQLException {
+        sendWithoutRelay(topic.record("k", "once"));
+        AtomicBoolean hasSent = new AtomicBoolean();
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        start(step -> {
+            hasSent.compareAndSet(false, step.equals("read"));
+            if (hasSent.get() && step.equals("commitTransaction") && !hasFailed.getAndSet(true)) {
+                throw new IllegalStateException("injected");
+            }
+        });
+        awaitRows();
+        assertTrue(hasFailed.get());
+        assertEquals(List.of("once"), values(name));
+    }
+
+    private void sendWithoutRelay(ProducerRecord record) throws SQLException {
+        Outbox closed = start(pool);
+        closed.close();
+        send(closed, pool, record);
     }
 
     @Test
@@ -113,16 +132,21 @@ class OutboxTest extends DatabaseCase {
                 .withHeader("ü", new byte[] {0})
                 .withHeader("ü", null)
                 .withHeader("", new byte[0]);
-        send(start(pool), pool, new DeadLetter.Origin("forwarded", 0, 0, 0).addTo(sent));
+        OutboxId forwarded = new OutboxId(UUID.randomUUID());
+        ProducerRecord copy = new DeadLetter.Origin("forwarded", 0, 0, 0)
+                .addTo(sent)
+                .withHeaders(List.of(forwarded.toHeader(sent), new RecordHeader(Destination.HEADER, null)));
+        send(start(pool), pool, copy);
         awaitRows();
 
         ConsumedRecord got = records(name).get(0);
         assertEquals(
                 Arrays.asList(2, 7L, null, null),
                 Arrays.asList(got.partition(), got.timestamp(), got.key(), got.value()));
+        assertNotEquals(forwarded, OutboxId.of(got).orElseThrow());
         assertEquals(
                 List.of("ü[0]", "ünull", "[]"),
-                got.headers().stream()
+                got.headers().subList(0, got.headers().size() - 1).stream()
                         .map(header -> header.key() + Arrays.toString(header.value()))
                         .toList());
     }
@@ -152,19 +176,93 @@ class OutboxTest extends DatabaseCase {
         assertEquals(sent, values(name));
     }
 
-    @Test
-    void shouldSpareARowThatReusesTheIdOfAReceipt() throws SQLException {
-        OutboxTable table = new OutboxTable(new Database(pool, "tidemark_outbox"), name);
-        Outbox closed = start(pool);
-        closed.close();
-        send(closed, pool, topic.record("k", "same"));
-        List<Row> published = table.read(List.of(name), List.of(), 1);
-        sql("TRUNCATE tidemark_outbox RESTART IDENTITY");
-        send(closed, pool, topic.record("k", "same"));
+    // As after a restore, another row gets the id of one that is being published.
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldSpareARowThatReusesAnId(boolean usesReceipt) throws SQLException {
+        AtomicBoolean isBetween = new AtomicBoolean();
+        AtomicBoolean hasReused = new AtomicBoolean();
+        sendWithoutRelay(topic.record("k", "same"));
+        DataSource source = schema(pool.getSchema());
+        Steps steps = step -> {
+            if (step.equals("read") && !hasReused.get()) {
+                sql("TRUNCATE tidemark_outbox RESTART IDENTITY");
+                sendAsEarlierRelease("same");
+                hasReused.set(true);
+                isBetween.set(true);
+            } else if (step.equals("commitTransaction") && isBetween.getAndSet(false) && usesReceipt) {
+                throw new IllegalStateException("injected");
+            }
+        };
+        closing(Outbox.builder(steps.watch(DataSource.class, source), name).start(steps.watch(Client.class, client)));
+        await(true, hasReused::get);
+        awaitRows();
+        assertEquals(2, records(name).stream().map(OutboxId::of).distinct().count());
+    }
 
-        table.delete(published);
-        table.delete(Receipt.of(published));
-        assertEquals(List.of("1"), sql("SELECT id FROM tidemark_outbox"));
+    @Test
+    void shouldPublishARestoredRowWithItsId() throws SQLException {
+        sendWithoutRelay(topic.record("k", "new"));
+        sendAsEarlierRelease("old");
+        sql("CREATE TABLE backup AS TABLE tidemark_outbox");
+        start(pool);
+        awaitRows();
+        sql("INSERT INTO tidemark_outbox OVERRIDING SYSTEM VALUE TABLE backup");
+        awaitRows();
+
+        List<OutboxId> ids = records(name).stream()
+                .map(record -> OutboxId.of(record).orElseThrow())
+                .toList();
+        assertNotEquals(ids.get(0), ids.get(1));
+        assertEquals(ids.subList(0, 2), ids.subList(2, 4));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"off local", "remote_write remote_write", "on on"})
+    void shouldRaiseOnlyAnAsynchronousCommit(String fromAndTo) throws SQLException {
+        String[] values = fromAndTo.split(" ", -1);
+        HikariDataSource source = closing(Sql.pool(postgres.port(), pool.getSchema()));
+        source.setConnectionInitSql("SET synchronous_commit = " + values[0]);
+        Outbox outbox = start(source);
+        // A deferred trigger sees the value with which its transaction commits.
+        sql("""
+                CREATE TABLE seen (value text);
+                CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+                    INSERT INTO seen VALUES (TG_TABLE_NAME || TG_OP || current_setting('synchronous_commit'));
+                    RETURN NULL;
+                END $$;
+                CREATE CONSTRAINT TRIGGER note AFTER INSERT OR DELETE ON tidemark_outbox INITIALLY DEFERRED
+                    FOR EACH ROW EXECUTE FUNCTION note();
+                CREATE CONSTRAINT TRIGGER note AFTER INSERT ON tidemark_inbox INITIALLY DEFERRED
+                    FOR EACH ROW EXECUTE FUNCTION note()""");
+        closing(closing(Inbox.open(source)).start(client.listen(topic, name), (connection, message) -> {}));
+        send(outbox, source, topic.record("k", "v"));
+
+        await(
+                Stream.of("inboxINSERT", "outboxDELETE", "outboxINSERT")
+                        .map(write -> "tidemark_" + write + values[1])
+                        .toList(),
+                () -> sql("SELECT DISTINCT value FROM seen ORDER BY 1"));
+        assertEquals(List.of(values[0]), Sql.run(source, "SHOW synchronous_commit"));
+    }
+
+    @Test
+    void shouldHoldOnlyABadRowThatHasNoKey() throws SQLException {
+        Outbox outbox = start(pool);
+        send(outbox, pool, topic.record(null, "x".repeat(2 << 20)), topic.record(null, "a"));
+        awaitHeld(outbox, 1L);
+        send(outbox, pool, topic.record(null, "b"));
+        awaitRows("1");
+        assertEquals(List.of("a", "b"), values(name));
+    }
+
+    @Test
+    void shouldNameTheSchemaThatHasTheTables() throws SQLException {
+        start(pool).close();
+        DataSource other = schema(name);
+        sql("REVOKE CREATE ON SCHEMA " + name + " FROM tidemark");
+        Exception e = assertThrows(SQLException.class, () -> start(other));
+        assertTrue(e.getMessage().matches("(?s).*one of \\[\"A b.*currentSchema.*"), e::toString);
     }
 
     @Test

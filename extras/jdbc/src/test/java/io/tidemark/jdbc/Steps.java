@@ -30,7 +30,7 @@ interface Steps {
                         throw e.getCause();
                     }
                     String statement =
-                            sql.contains("DELETE FROM") ? "delete" : sql.contains("WITH held") ? "read" : "survey";
+                            sql.contains("DELETE FROM") ? "delete" : sql.contains("held AS") ? "read" : "survey";
                     after(method.getName().equals("execute") ? statement : method.getName());
                     Class<?> returned = method.getReturnType();
                     return WATCHED.contains(returned) ? watch(returned, result, Arrays.toString(arguments)) : result;

@@ -1,0 +1,158 @@
+package io.tidemark.jdbc;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts the rows that wait for other clusters. It also finds the <i>floor</i>, an id up to which all rows do, so that
+ * the relay's queries need not step over them. Owned by the monitor's thread, except for the two results.
+ */
+final class Census {
+    private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
+    private static final int PAGE_ROWS = 20_000;
+    private static final int CLUSTERS_MAX = 100;
+    private static final long WARNING_INTERVAL_NS = TimeUnit.MINUTES.toNanos(5);
+
+    /** A relay that works publishes a row sooner. */
+    private static final long WAITING_MS = 2000;
+
+    private static final String PAGE = """
+            SELECT topic, cluster, count(*), min(id), max(id),
+                (extract(epoch FROM clock_timestamp() - min(created_at)) * 1000)::bigint
+            FROM (SELECT topic, id, created_at, :cluster AS cluster FROM tidemark_outbox r
+                  WHERE name = :name AND (topic, id) > (?::text, ?::bigint) ORDER BY topic, id LIMIT ?) page
+            GROUP BY topic, cluster ORDER BY topic, max(id)""";
+
+    private static final String NEXT_TRANSACTION = "SELECT txid_current()";
+    private static final String OLDEST_TRANSACTION = "SELECT txid_snapshot_xmin(txid_current_snapshot())";
+
+    /** Rows of one cluster. */
+    private record Rows(String topic, String cluster, long count, long firstId, long lastId, long ageMs) {
+        static Rows read(ResultSet row) throws SQLException {
+            return new Rows(
+                    row.getString(1), row.getString(2), row.getLong(3), row.getLong(4), row.getLong(5), row.getLong(6));
+        }
+
+        Rows plus(Rows more) {
+            return new Rows(
+                    topic,
+                    cluster,
+                    count + more.count,
+                    Math.min(firstId, more.firstId),
+                    Math.max(lastId, more.lastId),
+                    Math.max(ageMs, more.ageMs));
+        }
+    }
+
+    /** An id, and a transaction that is newer than all that can still commit a lower id. */
+    private record Candidate(long id, long transaction) {}
+
+    private static final Candidate NONE = new Candidate(0, 0);
+
+    private final OutboxSql sql;
+    private volatile List<OtherCluster> others = List.of();
+    private volatile long floor;
+    private Candidate candidate = NONE;
+    private Set<String> warned = Set.of();
+    private long warnedNs;
+
+    Census(OutboxSql sql) {
+        this.sql = sql;
+    }
+
+    List<OtherCluster> others() {
+        return others;
+    }
+
+    /** Returns the id of another cluster's row, or 0. It is a floor only while that row waits for another cluster. */
+    long floor() {
+        return floor;
+    }
+
+    void onEmpty() {
+        others = List.of();
+        floor = 0;
+        candidate = NONE;
+    }
+
+    void take(String clusterId) throws SQLException {
+        // Asked first, so that the pages show all rows of the transactions that have ended.
+        boolean isSettled = candidate.id == 0 || number(OLDEST_TRANSACTION) > candidate.transaction;
+        Map<String, Rows> clusters = count();
+        Rows own = clusters.remove(clusterId);
+        List<OtherCluster> found = clusters.values().stream()
+                .filter(rows -> rows.ageMs > WAITING_MS)
+                .sorted(Comparator.comparingLong(rows -> -rows.count))
+                .limit(CLUSTERS_MAX)
+                .map(rows -> describe(rows, clusterId))
+                .toList();
+        others = found;
+        warn(found);
+
+        Rows unknown = clusters.remove("");
+        long firstNeededId = Math.min(firstId(own), firstId(unknown));
+        if (isSettled && candidate.id < firstNeededId) {
+            floor = candidate.id;
+        } else if (floor >= firstNeededId) {
+            floor = 0;
+        }
+        if (isSettled) {
+            long lastId =
+                    clusters.values().stream().mapToLong(Rows::lastId).max().orElse(0);
+            if (lastId != candidate.id) {
+                candidate = lastId == 0 ? NONE : new Candidate(lastId, number(NEXT_TRANSACTION));
+            }
+        }
+    }
+
+    private static long firstId(@Nullable Rows rows) {
+        return rows == null ? Long.MAX_VALUE : rows.firstId;
+    }
+
+    private long number(String query) throws SQLException {
+        return sql.query(query, row -> row.getLong(1)).get(0);
+    }
+
+    /** Rows whose cluster is unknown get an empty one. */
+    private Map<String, Rows> count() throws SQLException {
+        Map<String, Rows> clusters = new TreeMap<>();
+        Rows last = new Rows("", "", 0, 0, 0, 0);
+        long count = PAGE_ROWS;
+        while (count == PAGE_ROWS && !Thread.currentThread().isInterrupted()) {
+            count = 0;
+            for (Rows rows : sql.query(PAGE, Rows::read, last.topic, last.lastId, PAGE_ROWS)) {
+                clusters.merge(Destination.isToken(rows.cluster) ? "" : rows.cluster, rows, Rows::plus);
+                count += rows.count;
+                last = rows;
+            }
+        }
+        if (count == PAGE_ROWS) {
+            throw new SQLException("the count of the outbox's rows was interrupted");
+        }
+        return clusters;
+    }
+
+    private OtherCluster describe(Rows rows, String clusterId) {
+        return rows.cluster.isEmpty() || Destination.isToken(rows.cluster)
+                ? new OtherCluster("", rows.count, "")
+                : new OtherCluster(rows.cluster, rows.count, sql.expand(Destination.moveSql(rows.cluster, clusterId)));
+    }
+
+    private void warn(List<OtherCluster> found) {
+        Set<String> ids = Set.copyOf(found.stream().map(OtherCluster::clusterId).toList());
+        if (!warned.containsAll(ids) || System.nanoTime() - warnedNs > WARNING_INTERVAL_NS) {
+            found.forEach(other -> LOG.warn("{}", other));
+            warned = ids;
+            warnedNs = System.nanoTime();
+        }
+    }
+}

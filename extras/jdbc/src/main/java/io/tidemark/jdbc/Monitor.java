@@ -1,0 +1,71 @@
+package io.tidemark.jdbc;
+
+import io.tidemark.log.thread.Runner;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Renews the {@link Writer}'s lease and takes the {@link Census}. It has its own thread, because the relay's can wait
+ * for a broker, and must not wait for a count. Owned by that thread, except for {@link #stop}.
+ */
+final class Monitor {
+    private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
+
+    /** A count of a large table is followed by a pause that is so many times as long. */
+    private static final int PAUSE_FACTOR = 20;
+
+    private final Writer writer;
+    private final Census census;
+    private final BooleanSupplier hasRows;
+    private final long intervalNs;
+    private volatile boolean isStopped;
+    private long censusDueNs = System.nanoTime();
+    private boolean hasFailed;
+
+    Monitor(Writer writer, Census census, BooleanSupplier hasRows, Duration lease) {
+        this.writer = writer;
+        this.census = census;
+        this.hasRows = hasRows;
+        intervalNs = lease.toNanos() / 10;
+    }
+
+    void run() {
+        Runner runner = new Runner("tidemark-outbox-monitor");
+        Runnable step = this::step;
+        while (!isStopped) {
+            LockSupport.parkNanos(intervalNs);
+            if (!Thread.interrupted() && !isStopped) {
+                runner.attempt(step);
+            }
+        }
+    }
+
+    private void step() {
+        try {
+            writer.store();
+            long startNs = System.nanoTime();
+            String clusterId = writer.clusterId();
+            if (!hasRows.getAsBoolean()) {
+                census.onEmpty();
+            } else if (!clusterId.isEmpty() && startNs - censusDueNs >= 0) {
+                census.take(clusterId);
+                censusDueNs = startNs + PAUSE_FACTOR * (System.nanoTime() - startNs);
+            }
+            hasFailed = false;
+        } catch (SQLException | RuntimeException e) {
+            if (!hasFailed && !isStopped) {
+                LOG.warn("cannot check the clusters of the outbox's rows, and tries again: {}", e.toString());
+            }
+            hasFailed = true;
+        }
+    }
+
+    void stop(Thread thread) {
+        isStopped = true;
+        thread.interrupt();
+    }
+}
