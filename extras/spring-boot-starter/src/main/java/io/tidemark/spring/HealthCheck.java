@@ -79,7 +79,9 @@ final class HealthCheck {
                         "oldestAgeMs",
                         status.oldestAge().toMillis(),
                         "problems",
-                        problems));
+                        problems,
+                        "otherClusters",
+                        outbox.otherClusters().stream().map(Object::toString).toList()));
         return new Result(worse(base.status(), problems.isEmpty() ? "UP" : "OUT_OF_SERVICE"), details);
     }
 

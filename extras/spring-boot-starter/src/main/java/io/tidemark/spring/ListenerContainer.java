@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -35,7 +36,7 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
     private final ConfigurableListableBeanFactory beans;
     private final TopicBeans topics;
     private final Traces traces;
-    private final TemporaryErrors temporaryErrors;
+    private final Predicate<Throwable> temporaryErrors;
     private final ObjectProvider<Consumer<Listener.Builder<?>>> customizers;
 
     /** Has its own lock, because a handler may use it while a stop waits for that handler. */
@@ -52,7 +53,9 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
         this.beans = beans;
         this.topics = topics;
         this.traces = traces;
-        this.temporaryErrors = temporaryErrors;
+        this.temporaryErrors = temporaryErrors == TemporaryErrors.NONE
+                ? temporaryErrors
+                : temporaryErrors.or(new ReadOnlyErrors(beans));
         this.customizers = customizers;
     }
 

@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
@@ -31,11 +31,11 @@ final class ListenerInbox implements AutoCloseable {
             TransactionDefinition.PROPAGATION_NOT_SUPPORTED,
             TransactionDefinition.PROPAGATION_NEVER);
 
-    private final BeanFactory beans;
+    private final ConfigurableListableBeanFactory beans;
     private final @Nullable Duration retention;
     private @Nullable Inbox inbox;
 
-    ListenerInbox(BeanFactory beans, @Nullable Duration retention) {
+    ListenerInbox(ConfigurableListableBeanFactory beans, @Nullable Duration retention) {
         this.beans = beans;
         this.retention = retention;
     }
@@ -58,7 +58,7 @@ final class ListenerInbox implements AutoCloseable {
             if (inbox == null) {
                 inbox = Inbox.open(database.source(), Objects.requireNonNullElse(retention, Inbox.DEFAULT_RETENTION));
             }
-            return new Transactions(inbox, database, definition);
+            return new Transactions(inbox, database, definition, new ReadOnlyErrors(beans));
         } catch (SQLException e) {
             throw new IllegalArgumentException("cannot open the inbox: " + e.getMessage(), e);
         }
@@ -71,11 +71,6 @@ final class ListenerInbox implements AutoCloseable {
                 : BeanFactoryAnnotationUtils.qualifiedBeanOfType(beans, TransactionManager.class, name);
     }
 
-    static boolean isOutage(Throwable error) {
-        return error instanceof SQLRecoverableException
-                || (error instanceof SQLException && TemporaryErrors.OUTAGES.test(error));
-    }
-
     @Override
     public synchronized void close() {
         if (inbox != null) {
@@ -84,7 +79,13 @@ final class ListenerInbox implements AutoCloseable {
     }
 
     /** Runs each call of one method in a transaction, which any exception rolls back. */
-    record Transactions(Inbox inbox, ApplicationDatabase database, TransactionDefinition definition) {
+    record Transactions(
+            Inbox inbox, ApplicationDatabase database, TransactionDefinition definition, ReadOnlyErrors readOnly) {
+        boolean isOutage(Throwable error) {
+            return error instanceof SQLRecoverableException
+                    || (error instanceof SQLException && (TemporaryErrors.OUTAGES.test(error) || readOnly.test(error)));
+        }
+
         void handle(List<Message<Object>> messages, BatchHandler<Object> method) throws Exception {
             try {
                 TransactionStatus transaction = begin();

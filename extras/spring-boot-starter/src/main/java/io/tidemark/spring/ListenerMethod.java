@@ -165,7 +165,7 @@ final class ListenerMethod {
                 .filter(type -> temporary.stream().anyMatch(wider -> wider.isAssignableFrom(type)))
                 .forEach(builder::finalError);
         if (inbox != null) {
-            builder.temporaryIf(ListenerInbox::isOutage);
+            builder.temporaryIf(inbox::isOutage);
         }
         ifSet(annotation.deadLetters(), builder::deadLetters);
         ifSet(annotation.executor(), value -> builder.executor(beans.getBean(value, Executor.class)));

@@ -34,8 +34,9 @@ final class PropertyNames {
         /** Returns the name in Spring's style. With dashes, no key is the parent of another in YAML. */
         String property() {
             boolean isGrouped = name.startsWith("outbox.") || name.startsWith("inbox.");
+            String dashed = name.replace('.', '-');
             return (target == Target.CLIENT ? "tidemark.client." : "tidemark.")
-                    + (isGrouped ? name : name.replace('.', '-'));
+                    + (isGrouped ? dashed.replaceFirst("-", ".") : dashed);
         }
 
         boolean isSecurity() {
@@ -102,6 +103,13 @@ final class PropertyNames {
             SPRING_BOOT
                     .define("tidemark.outbox.name", "")
                     .describedAs("Creates the `TidemarkOutbox` bean. All instances of a service use the same name"));
+    static final ConfigKey OUTBOX_ADOPT_ROWS = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.outbox.adopt-rows", false)
+                    .describedAs("True makes a starting instance take the outbox's rows that wait for other clusters."
+                            + " Set it only if each start replaces the cluster, as with one broker on an ephemeral"
+                            + " disk"));
     static final ConfigKey INBOX_RETENTION = add(
             Target.STARTER,
             SPRING_BOOT
@@ -139,7 +147,7 @@ final class PropertyNames {
 
     private static final Map<String, ConfigKey> KEYS = Stream.of(
                     Stream.of(ENABLED, BROKER_ENABLED, TEMPORARY_ERRORS, MACHINE_NAME, MACHINE_STRICT_RESULTS),
-                    Stream.of(OUTBOX_NAME, INBOX_RETENTION, BOOTSTRAP_SERVERS),
+                    Stream.of(OUTBOX_NAME, OUTBOX_ADOPT_ROWS, INBOX_RETENTION, BOOTSTRAP_SERVERS),
                     BrokerConfig.keys().stream().map(name -> new ConfigKey(Target.BROKER, name)),
                     ClientConfig.keys().stream().map(name -> new ConfigKey(Target.CLIENT, name)))
             .flatMap(Function.identity())

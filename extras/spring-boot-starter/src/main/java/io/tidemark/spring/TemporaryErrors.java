@@ -1,6 +1,7 @@
 package io.tidemark.spring;
 
 import io.tidemark.client.TidemarkException;
+import io.tidemark.jdbc.internal.Outages;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;
@@ -67,13 +68,12 @@ enum TemporaryErrors implements Predicate<Throwable> {
             "java.net.SocketTimeoutException: (?![Cc]onnect timed out)",
             "java.sql.SQLException: .*(max_allowed_packet|secure-file-priv|#sql)");
 
-    /** A lost connection, a read-only server, a full disk, too many connections, and a shutdown. */
-    private static final Pattern OUTAGE_STATES = anyOf("08(?!P01)...", "25006", "53[013]00", "57P0.");
+    private static final Pattern OUTAGE_STATES = anyOf(Outages.STATES);
 
     /** A full disk or table, and a read-only server. MySQL has no states for them. */
     private static final List<Integer> MYSQL_CODES = List.of(1021, 1114, 1290, 1836);
 
-    private static final Pattern TRANSIENT_STATES = anyOf("08...", "25006", "40001", "40P01", "53...", "57P0.");
+    private static final Pattern TRANSIENT_STATES = anyOf(Outages.STATES, "08P01", "40001", "40P01", "53...");
     private static final Pattern TRANSIENT_TYPES = anyOf(
             "java.net.ConnectException:",
             "java.sql.SQLException: Connection is closed$",
@@ -94,6 +94,12 @@ enum TemporaryErrors implements Predicate<Throwable> {
             case TRANSIENT -> isTransient(error);
             case NONE -> false;
         };
+    }
+
+    /** No list has this error, because only {@link ReadOnlyErrors} can tell its cause. */
+    static boolean isReadOnly(Throwable error) {
+        return Stream.concat(Stream.of(error), causes(hiddenByRollback(error)))
+                .anyMatch(cause -> state(cause).equals(Outages.READ_ONLY));
     }
 
     private static boolean isOutage(Throwable error) {

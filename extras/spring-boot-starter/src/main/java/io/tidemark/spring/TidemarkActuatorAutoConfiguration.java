@@ -1,5 +1,6 @@
 package io.tidemark.spring;
 
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.tidemark.broker.Broker;
@@ -144,9 +145,19 @@ public final class TidemarkActuatorAutoConfiguration {
         MeterBinder tidemarkOutboxMetrics(ObjectProvider<TidemarkOutbox> outbox, TidemarkProperties properties) {
             Supplier<Number> ageMs =
                     () -> outbox.getObject().status().oldestAge().toMillis();
-            return TimeGauge.builder("tidemark.outbox.oldest.age", ageMs, TimeUnit.MILLISECONDS)
-                    .description("The age of the oldest row that waits in the outbox")
-                    .tag("outbox", properties.outboxName())::register;
+            Supplier<Number> otherRows = () -> outbox.getObject().otherClusters().stream()
+                    .mapToLong(other -> other.rows())
+                    .sum();
+            return registry -> {
+                TimeGauge.builder("tidemark.outbox.oldest.age", ageMs, TimeUnit.MILLISECONDS)
+                        .description("The age of the oldest row that waits in the outbox for this cluster")
+                        .tag("outbox", properties.outboxName())
+                        .register(registry);
+                Gauge.builder("tidemark.outbox.other.cluster.rows", otherRows)
+                        .description("The rows that wait in the outbox for other clusters")
+                        .tag("outbox", properties.outboxName())
+                        .register(registry);
+            };
         }
 
         /** Leaves out a second host of one name, because the meters of both would have the same tags. */

@@ -23,7 +23,8 @@ import org.springframework.util.function.SingletonSupplier;
 @Conditional(Conditions.Enabled.class)
 @Import(BeanNames.class)
 public final class TidemarkListenerAutoConfiguration {
-    private static final String OUTBOX = BeanNames.PREFIX + "tidemarkOutbox";
+    /** Stands for the start of the outbox, so that Spring can order it. */
+    record OutboxStart() {}
 
     TidemarkListenerAutoConfiguration() {}
 
@@ -34,7 +35,7 @@ public final class TidemarkListenerAutoConfiguration {
 
     @Bean(BeanNames.PREFIX + "tidemarkTopics")
     TopicBeans tidemarkTopics(ConfigurableListableBeanFactory beans) {
-        return new TopicBeans(beans, beans.containsBean(OUTBOX));
+        return new TopicBeans(beans, beans.containsBean(TidemarkOutbox.BEAN));
     }
 
     @Bean(BeanNames.PREFIX + "tidemarkTemplate")
@@ -46,14 +47,27 @@ public final class TidemarkListenerAutoConfiguration {
         return new TidemarkTemplate(client, new Codecs(beans, beans.getBeanClassLoader()), topics, traces);
     }
 
+    @Bean(BeanNames.PREFIX + "tidemarkOutboxTransactions")
+    @Conditional(Conditions.OutboxConfigured.class)
+    static OutboxTransactions tidemarkOutboxTransactions() {
+        return new OutboxTransactions();
+    }
+
+    @Bean(TidemarkOutbox.BEAN)
+    @Conditional(Conditions.OutboxConfigured.class)
+    TidemarkOutbox tidemarkOutbox(
+            Client client, ConfigurableListableBeanFactory beans, Traces traces, OutboxTransactions transactions) {
+        return new TidemarkOutbox(client, beans, traces, transactions);
+    }
+
     /** Not lazy, because the rows of an earlier run may wait. */
-    @Bean(OUTBOX)
+    @Bean(TidemarkOutbox.START_BEAN)
     @Lazy(false)
     @DependsOnDatabaseInitialization
     @Conditional(Conditions.OutboxConfigured.class)
-    TidemarkOutbox tidemarkOutbox(
-            TidemarkProperties properties, Client client, ConfigurableListableBeanFactory beans, Traces traces) {
-        return new TidemarkOutbox(properties.outboxName(), client, beans, traces);
+    OutboxStart tidemarkOutboxStart(TidemarkProperties properties, ConfigurableListableBeanFactory beans) {
+        beans.getBean(TidemarkOutbox.BEAN, TidemarkOutbox.class).start(properties);
+        return new OutboxStart();
     }
 
     @Bean(BeanNames.PREFIX + "tidemarkInbox")

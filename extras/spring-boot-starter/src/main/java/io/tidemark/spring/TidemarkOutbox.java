@@ -4,23 +4,19 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordHeader;
 import io.tidemark.client.Topic;
+import io.tidemark.jdbc.OtherCluster;
 import io.tidemark.jdbc.Outbox;
 import io.tidemark.jdbc.OutboxStatus;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.ConfigurableTransactionManager;
-import org.springframework.transaction.TransactionExecution;
-import org.springframework.transaction.TransactionExecutionListener;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Sends records that are published if, and only if, the current database transaction commits. It encodes and traces
@@ -29,37 +25,54 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * @see Outbox
  */
 public final class TidemarkOutbox implements AutoCloseable {
-    private final DataSource source;
-    private final JdbcTemplate jdbc;
+    static final String BEAN = BeanNames.PREFIX + "tidemarkOutbox";
+    static final String START_BEAN = BeanNames.PREFIX + "tidemarkOutboxStart";
+
+    /** The parts that need the database. */
+    private record Started(DataSource source, JdbcTemplate jdbc, Outbox outbox) {}
+
+    private final Client client;
+    private final ConfigurableListableBeanFactory beans;
     private final Codecs codecs;
     private final Traces traces;
-    private final Outbox outbox;
+    private final OutboxTransactions transactions;
+    private volatile @Nullable Started started;
 
-    /**
-     * The writable transactions, by Spring's holder of their connection. Spring's own flags also report a transaction
-     * that has committed, or that belongs to another database. A row that is inserted then may never be committed.
-     */
-    private final Map<Object, OpenTransaction> transactions = new ConcurrentHashMap<>();
-
-    TidemarkOutbox(String name, Client client, ConfigurableListableBeanFactory beans, Traces traces) {
-        this.source = ApplicationDatabase.of(beans).source();
-        this.jdbc = new JdbcTemplate(source);
+    /** Needs no bean of the database, because those can need this one, as JPA does for its entity listeners. */
+    TidemarkOutbox(
+            Client client, ConfigurableListableBeanFactory beans, Traces traces, OutboxTransactions transactions) {
+        this.client = client;
+        this.beans = beans;
         this.codecs = new Codecs(beans, beans.getBeanClassLoader());
         this.traces = traces;
-        for (ConfigurableTransactionManager manager : beans.getBeanProvider(ConfigurableTransactionManager.class)) {
-            if (source.equals(ApplicationDatabase.sourceOf(manager))) {
-                // A copy, because other threads may already run transactions.
-                List<TransactionExecutionListener> listeners =
-                        new ArrayList<>(manager.getTransactionExecutionListeners());
-                listeners.add(new BeginListener());
-                manager.setTransactionExecutionListeners(listeners);
-            }
+        this.transactions = transactions;
+    }
+
+    /** The bean {@link #START_BEAN} calls this once the database is initialized. */
+    void start(TidemarkProperties properties) {
+        DataSource source = ApplicationDatabase.of(beans).source();
+        // A manager of a parent context was not post-processed.
+        beans.getBeanProvider(ConfigurableTransactionManager.class).forEach(transactions::watch);
+        for (String name : beans.getBeanNamesForType(DataSource.class, false, false)) {
+            // The last batch needs the pool, so Spring must close that later.
+            beans.registerDependentBean(name, BEAN);
         }
         try {
-            this.outbox = Outbox.builder(source, name).start(client);
+            Outbox outbox = Outbox.builder(source, properties.outboxName())
+                    .adoptRows(properties.adoptsOutboxRows())
+                    .start(client);
+            started = new Started(source, new JdbcTemplate(source), outbox);
         } catch (SQLException | IllegalArgumentException e) {
             throw new InvalidPropertiesException("cannot use tidemark.outbox.name: " + e.getMessage());
         }
+    }
+
+    private Started started() {
+        if (started == null) {
+            // A bean uses the outbox while the application starts.
+            beans.getBean(START_BEAN);
+        }
+        return Objects.requireNonNull(started);
     }
 
     /** Like {@link #send(ProducerRecord)}, with the codec of {@link TidemarkTemplate#send(String, String, Object)}. */
@@ -79,75 +92,41 @@ public final class TidemarkOutbox implements AutoCloseable {
      * @throws org.springframework.dao.DataAccessException if the insert fails
      */
     public void send(ProducerRecord record) {
-        Object holder = TransactionSynchronizationManager.getResource(source);
-        OpenTransaction transaction = holder == null ? null : transactions.get(holder);
+        Started parts = started();
+        OutboxTransactions.OpenTransaction transaction = transactions.current(parts.source);
         if (transaction == null) {
             throw new IllegalStateException("cannot send through the outbox outside a writable transaction of its"
                     + " database: topic=" + record.topic() + "; send from a @Transactional method that is not"
                     + " readOnly, and give a @TransactionalEventListener the phase BEFORE_COMMIT");
         }
         List<RecordHeader> headers = new ArrayList<>();
-        traces.ofSend(record.topic(), headers).observe(() -> insert(Traces.withTrace(record, headers)));
-        transaction.hasSent = true;
+        traces.ofSend(record.topic(), headers).observe(() -> insert(parts, Traces.withTrace(record, headers)));
+        transaction.onCommit(parts.outbox::wake);
     }
 
-    private void insert(ProducerRecord record) {
-        jdbc.execute((Connection connection) -> {
-            outbox.send(connection, record);
+    private static void insert(Started parts, ProducerRecord record) {
+        parts.jdbc.execute((Connection connection) -> {
+            parts.outbox.send(connection, record);
             return true;
         });
     }
 
     /** Like {@link Outbox#status}. */
     public OutboxStatus status() {
-        return outbox.status();
+        return started().outbox.status();
+    }
+
+    /** Like {@link Outbox#otherClusters}. */
+    public List<OtherCluster> otherClusters() {
+        return started().outbox.otherClusters();
     }
 
     /** Like {@link Outbox#close}. Spring calls this when the application stops. */
     @Override
     public void close() {
-        outbox.close();
-    }
-
-    /** Records the transactions of one manager. */
-    private final class BeginListener implements TransactionExecutionListener {
-        @Override
-        public void afterBegin(TransactionExecution begun, @Nullable Throwable failure) {
-            Object holder = TransactionSynchronizationManager.getResource(source);
-            boolean isWritable = failure == null && begun.isNewTransaction() && !begun.isReadOnly();
-            if (isWritable && holder != null && TransactionSynchronizationManager.isSynchronizationActive()) {
-                OpenTransaction transaction = new OpenTransaction(holder);
-                TransactionSynchronizationManager.registerSynchronization(transaction);
-                transactions.put(holder, transaction);
-            }
-        }
-    }
-
-    /** Ends before the application's callbacks run. Owned by the transaction's thread. */
-    private final class OpenTransaction implements TransactionSynchronization {
-        private final Object holder;
-        private boolean hasSent;
-
-        OpenTransaction(Object holder) {
-            this.holder = holder;
-        }
-
-        @Override
-        public int getOrder() {
-            return HIGHEST_PRECEDENCE;
-        }
-
-        @Override
-        public void afterCommit() {
-            transactions.remove(holder);
-            if (hasSent) {
-                outbox.wake();
-            }
-        }
-
-        @Override
-        public void afterCompletion(int status) {
-            transactions.remove(holder);
+        Started parts = started;
+        if (parts != null) {
+            parts.outbox.close();
         }
     }
 }

@@ -100,6 +100,10 @@ final class TidemarkProperties {
         return value(PropertyNames.OUTBOX_NAME).orElse("").strip();
     }
 
+    boolean adoptsOutboxRows() {
+        return flag(PropertyNames.OUTBOX_ADOPT_ROWS).orElse(false);
+    }
+
     /** A bare number would mean milliseconds, and so silently end the protection. */
     @Nullable
     Duration inboxRetention() {

@@ -8,12 +8,14 @@ import io.micrometer.observation.transport.ReceiverContext;
 import io.micrometer.observation.transport.SenderContext;
 import io.tidemark.client.NewTopic;
 import jakarta.persistence.Entity;
+import jakarta.persistence.EntityListeners;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.PostUpdate;
 import jakarta.persistence.Transient;
 import jakarta.persistence.Version;
 import javax.sql.DataSource;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -23,6 +25,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.orm.hibernate5.SpringBeanContainer;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
@@ -58,10 +61,12 @@ class DatabaseApplication {
 
     @Bean
     @Profile("jpa")
-    LocalContainerEntityManagerFactoryBean entities(DataSource pool) {
+    LocalContainerEntityManagerFactoryBean entities(DataSource pool, ConfigurableListableBeanFactory beans) {
         var factory = new LocalContainerEntityManagerFactoryBean();
         factory.setDataSource(pool);
         factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        // As Spring Boot does, so that Spring creates the entity listeners.
+        factory.getJpaPropertyMap().put("hibernate.resource.beans.container", new SpringBeanContainer(beans));
         factory.setManagedTypes(PersistenceManagedTypes.of(Account.class.getName()));
         return factory;
     }
@@ -119,7 +124,24 @@ class DatabaseApplication {
         return registry;
     }
 
+    /** JPA needs this listener before it can offer transactions, and the outbox needs those. */
+    static class AccountEvents {
+        private final TidemarkOutbox outbox;
+
+        AccountEvents(TidemarkOutbox outbox) {
+            this.outbox = outbox;
+        }
+
+        @PostUpdate
+        void updated(Account account) {
+            if (account.mailOnUpdate != null) {
+                outbox.send("mail", "key", account.mailOnUpdate);
+            }
+        }
+    }
+
     @Entity(name = "account")
+    @EntityListeners(AccountEvents.class)
     static class Account {
         @Id
         int id;
@@ -130,11 +152,6 @@ class DatabaseApplication {
         int cents;
 
         @Transient
-        Runnable onUpdate = () -> {};
-
-        @PostUpdate
-        void updated() {
-            onUpdate.run();
-        }
+        String mailOnUpdate;
     }
 }

@@ -4,6 +4,7 @@ import static io.tidemark.spring.TemporaryErrors.OUTAGES;
 import static io.tidemark.spring.TemporaryErrors.TRANSIENT;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.EOFException;
 import java.net.ConnectException;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.core.OverridingClassLoader;
 
@@ -34,7 +36,6 @@ final class TemporaryErrorsTest {
                 new SQLException("shutdown", "57P01"),
                 new SQLException("FATAL: query_wait_timeout", "08P01"),
                 new SQLException("full", "53100"),
-                new SQLException("read-only", "25006"),
                 new SQLRecoverableException("down", "08S01", new SocketTimeoutException("Connect timed out")),
                 new SQLTransientConnectionException("no state"),
                 new SQLTransientConnectionException("pool - Connection is not available", "08S01", timeout));
@@ -55,6 +56,13 @@ final class TemporaryErrorsTest {
                 new SQLNonTransientConnectionException("too large", "08000", new SocketException("Broken pipe")),
                 new SQLTransientConnectionException("a trigger's signal", "45000"));
         assertLists(List.of(), new SQLException("another vendor's code", "22008", 1836));
+    }
+
+    @Test
+    void shouldWaitForAReadOnlyErrorIfNoDatabaseCanBeAsked() {
+        ReadOnlyErrors errors = new ReadOnlyErrors(new DefaultListableBeanFactory());
+        assertTrue(errors.test(new SQLException("read-only", "25006")));
+        assertFalse(errors.test(new SQLException("deadlock", "40P01")));
     }
 
     @Test

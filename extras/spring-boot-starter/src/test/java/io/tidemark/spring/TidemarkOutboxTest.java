@@ -17,6 +17,7 @@ import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Listener;
+import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.Message;
 import io.tidemark.client.MessageHandler;
 import io.tidemark.client.ResendOptions;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -45,9 +47,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.ResolvableType;
 import org.springframework.dao.DataAccessException;
@@ -174,6 +180,21 @@ class TidemarkOutboxTest {
                 "tidemark.listener-temporary-errors",
                 "none"));
         return application.run(settings);
+    }
+
+    private static Supplier<HealthCheck.Result> healthOf(ConfigurableApplicationContext context) {
+        return HealthCheck.of(
+                context.getBeanProvider(Broker.class),
+                context.getBeanProvider(Client.class),
+                context.getBeanProvider(ResolvableType.forClass(Replicated.class)),
+                context.getBeanProvider(TidemarkOutbox.class));
+    }
+
+    private static SimpleMeterRegistry metersOf(ConfigurableApplicationContext context) {
+        SimpleMeterRegistry meters = new SimpleMeterRegistry();
+        context.getBean(BeanNames.PREFIX + "tidemarkOutboxMetrics", MeterBinder.class)
+                .bindTo(meters);
+        return meters;
     }
 
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -376,14 +397,8 @@ class TidemarkOutboxTest {
 
         @Test
         void shouldNameAHeldRowAndMeasureItsAge() {
-            var health = HealthCheck.of(
-                    context.getBeanProvider(Broker.class),
-                    context.getBeanProvider(Client.class),
-                    context.getBeanProvider(ResolvableType.forClass(Replicated.class)),
-                    context.getBeanProvider(TidemarkOutbox.class));
-            SimpleMeterRegistry meters = new SimpleMeterRegistry();
-            context.getBean(BeanNames.PREFIX + "tidemarkOutboxMetrics", MeterBinder.class)
-                    .bindTo(meters);
+            var health = healthOf(context);
+            SimpleMeterRegistry meters = metersOf(context);
             in(REQUIRED, () -> outbox.send("missing", "key", "held"), mail("a"));
             awaitMails("a");
             long id = sql.queryForObject("SELECT id FROM tidemark_outbox WHERE topic = 'missing'", Long.class);
@@ -420,8 +435,72 @@ class TidemarkOutboxTest {
             assertThrows(
                     OptimisticLockingFailureException.class,
                     () -> in(REQUIRED, this::deposit, () -> in(Propagation.REQUIRES_NEW, this::deposit)));
-            in(REQUIRED, () -> deposit().onUpdate = mail("flushed"));
+            in(REQUIRED, () -> deposit().mailOnUpdate = "flushed");
             awaitMails("balance 1", "balance 2", "flushed");
+        }
+    }
+
+    /** Sends while the application starts. */
+    @Lazy(false)
+    static class Greeting {
+        Greeting(TidemarkOutbox outbox, @Qualifier(MANAGER) PlatformTransactionManager manager) {
+            new TransactionTemplate(manager).executeWithoutResult(status -> outbox.send("mail", "key", "hello"));
+        }
+    }
+
+    // Each start has an empty data directory, and so a new cluster.
+    @Test
+    void shouldReportOrAdoptTheRowsOfAnEarlierCluster() {
+        String name = "--tidemark.outbox.name=restarted";
+        try (var first = run(List.of(), name)) {
+            TidemarkOutbox outbox = first.getBean(TidemarkOutbox.class);
+            await("the relay", () -> outbox.status().isRelay());
+            outbox.close();
+            new TransactionTemplate(first.getBean(MANAGER, PlatformTransactionManager.class))
+                    .executeWithoutResult(status -> outbox.send("mail", "key", "left"));
+        }
+        try (var second = run(List.of(Script.class, Greeting.class), name)) {
+            var gauge =
+                    metersOf(second).get("tidemark.outbox.other.cluster.rows").gauge();
+            await("the count", () -> gauge.value() == 1);
+            await("the mail", () -> second.getBean(Script.class).mails.equals(List.of("hello")));
+            var health = healthOf(second);
+            await("the status", () -> health.get().status().equals("UP"));
+            assertTrue(health.get().details().toString().contains("UPDATE public.tidemark_outbox"));
+        }
+        try (var third = run(List.of(Script.class, Greeting.class), name, "--tidemark.outbox.adopt-rows=true")) {
+            await("the mails", () -> third.getBean(Script.class).mails.equals(List.of("left", "hello")));
+        }
+    }
+
+    static class Refunds {
+        private final JdbcTemplate jdbc;
+        private final TransactionTemplate readOnly;
+
+        Refunds(JdbcTemplate jdbc, @Qualifier(MANAGER) PlatformTransactionManager manager) {
+            this.jdbc = jdbc;
+            readOnly = new TransactionTemplate(manager);
+            readOnly.setReadOnly(true);
+        }
+
+        @TidemarkListener(id = "refund", topic = "mail", group = "refund", attempts = "1", deadLetters = "dead")
+        void refund(String id) {
+            readOnly.executeWithoutResult(status -> jdbc.update("INSERT INTO bills VALUES ('refund', ?)", id));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void shouldWaitAfterARejectedWriteOnlyIfTheDatabaseTakesNone(boolean takesNone) {
+        String options = "--url=" + url + "&options=-c%20default_transaction_read_only=" + takesNone;
+        try (var service = run(List.of(Refunds.class), options, "--tidemark.listener-temporary-errors=outages")) {
+            service.getBean(TidemarkTemplate.class).send("mail", "key", "a").join();
+            Listener listener = service.getBean(ListenerRegistry.class).get("refund");
+            await(
+                    "the outcome",
+                    () -> listener.status().deadLetters() == 1
+                            || listener.status().state() == ListenerStatus.State.STUCK);
+            assertEquals(takesNone ? 0 : 1, listener.status().deadLetters());
         }
     }
 

@@ -1,0 +1,96 @@
+package io.tidemark.spring;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.transaction.ConfigurableTransactionManager;
+import org.springframework.transaction.TransactionExecution;
+import org.springframework.transaction.TransactionExecutionListener;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Knows the transactions in which the outbox can send. Spring's own flags also report a transaction that has committed,
+ * or that belongs to another database. A row that is inserted then may never be committed.
+ *
+ * <p>It watches each manager from its creation, because a transaction can begin before the outbox has started.
+ * Thread-safe.
+ */
+final class OutboxTransactions implements BeanPostProcessor {
+    /** The writable transactions, by Spring's holder of their connection. */
+    private final Map<Object, OpenTransaction> transactions = new ConcurrentHashMap<>();
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (bean instanceof ConfigurableTransactionManager manager) {
+            watch(manager);
+        }
+        return bean;
+    }
+
+    /** Idempotent. */
+    synchronized void watch(ConfigurableTransactionManager manager) {
+        DataSource source = ApplicationDatabase.sourceOf(manager);
+        // A copy, because other threads may already run transactions.
+        List<TransactionExecutionListener> listeners = new ArrayList<>(manager.getTransactionExecutionListeners());
+        if (source != null && !listeners.contains(new BeginListener(this, source))) {
+            listeners.add(new BeginListener(this, source));
+            manager.setTransactionExecutionListeners(listeners);
+        }
+    }
+
+    /** Returns this thread's writable transaction on a data source. */
+    @Nullable
+    OpenTransaction current(DataSource source) {
+        Object holder = TransactionSynchronizationManager.getResource(source);
+        return holder == null ? null : transactions.get(holder);
+    }
+
+    /** Records the transactions of one manager. */
+    private record BeginListener(OutboxTransactions owner, DataSource source) implements TransactionExecutionListener {
+        @Override
+        public void afterBegin(TransactionExecution begun, @Nullable Throwable failure) {
+            Object holder = TransactionSynchronizationManager.getResource(source);
+            boolean isWritable = failure == null && begun.isNewTransaction() && !begun.isReadOnly();
+            if (isWritable && holder != null && TransactionSynchronizationManager.isSynchronizationActive()) {
+                OpenTransaction transaction = owner.new OpenTransaction(holder);
+                TransactionSynchronizationManager.registerSynchronization(transaction);
+                owner.transactions.put(holder, transaction);
+            }
+        }
+    }
+
+    /** Ends before the application's callbacks run. Owned by the transaction's thread. */
+    final class OpenTransaction implements TransactionSynchronization {
+        private final Object holder;
+        private Runnable onCommit = () -> {};
+
+        OpenTransaction(Object holder) {
+            this.holder = holder;
+        }
+
+        void onCommit(Runnable action) {
+            onCommit = action;
+        }
+
+        @Override
+        public int getOrder() {
+            return HIGHEST_PRECEDENCE;
+        }
+
+        @Override
+        public void afterCommit() {
+            transactions.remove(holder);
+            onCommit.run();
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            transactions.remove(holder);
+        }
+    }
+}
