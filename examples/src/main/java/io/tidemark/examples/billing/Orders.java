@@ -24,7 +24,11 @@ class Orders {
 
     @Bean
     static NewTopic ordersTopic() {
-        return NewTopic.builder("orders").partitions(3).build();
+        // One broker keeps its latest records through a power failure only in an fsynced topic.
+        return NewTopic.builder("orders")
+                .partitions(3)
+                .durability(NewTopic.Durability.FSYNCED)
+                .build();
     }
 
     @Transactional
