@@ -5,17 +5,15 @@ import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Counts the rows that wait for other clusters. It also finds the <i>floor</i>, an id up to which all rows do, so that
- * the relay's queries need not step over them. Owned by the monitor's thread, except for the two results.
- */
+/** Counts the rows that wait for other clusters. Owned by the monitor's thread, except for {@link #others}. */
 final class Census {
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
     private static final int PAGE_ROWS = 20_000;
@@ -31,9 +29,6 @@ final class Census {
             FROM (SELECT topic, id, created_at, :cluster AS cluster FROM tidemark_outbox r
                   WHERE name = :name AND (topic, id) > (?::text, ?::bigint) ORDER BY topic, id LIMIT ?) page
             GROUP BY topic, cluster ORDER BY topic, max(id)""";
-
-    private static final String NEXT_TRANSACTION = "SELECT txid_current()";
-    private static final String OLDEST_TRANSACTION = "SELECT txid_snapshot_xmin(txid_current_snapshot())";
 
     /** Rows of one cluster. */
     private record Rows(String topic, String cluster, long count, long firstId, long lastId, long ageMs) {
@@ -53,73 +48,47 @@ final class Census {
         }
     }
 
-    /** An id, and a transaction that is newer than all that can still commit a lower id. */
-    private record Candidate(long id, long transaction) {}
-
-    private static final Candidate NONE = new Candidate(0, 0);
-
     private final OutboxSql sql;
+    private final Floor floor;
     private volatile List<OtherCluster> others = List.of();
-    private volatile long floor;
-    private Candidate candidate = NONE;
+    private boolean mayHaveOthers = true;
     private Set<String> warned = Set.of();
     private long warnedNs;
 
-    Census(OutboxSql sql) {
+    Census(OutboxSql sql, Floor floor) {
         this.sql = sql;
+        this.floor = floor;
     }
 
     List<OtherCluster> others() {
         return others;
     }
 
-    /** Returns the id of another cluster's row, or 0. It is a floor only while that row waits for another cluster. */
-    long floor() {
-        return floor;
+    /** Returns false if the last count found no row of another cluster. */
+    boolean mayHaveOthers() {
+        return mayHaveOthers;
     }
 
     void onEmpty() {
         others = List.of();
-        floor = 0;
-        candidate = NONE;
+        mayHaveOthers = false;
     }
 
     void take(String clusterId) throws SQLException {
-        // Asked first, so that the pages show all rows of the transactions that have ended.
-        boolean isSettled = candidate.id == 0 || number(OLDEST_TRANSACTION) > candidate.transaction;
         Map<String, Rows> clusters = count();
-        Rows own = clusters.remove(clusterId);
-        List<OtherCluster> found = clusters.values().stream()
+        Stream.of(clusterId, "")
+                .map(clusters::get)
+                .filter(Objects::nonNull)
+                .forEach(rows -> floor.keepBelow(rows.firstId));
+        clusters.remove(clusterId);
+        mayHaveOthers = !clusters.isEmpty();
+        others = clusters.values().stream()
                 .filter(rows -> rows.ageMs > WAITING_MS)
                 .sorted(Comparator.comparingLong(rows -> -rows.count))
                 .limit(CLUSTERS_MAX)
                 .map(rows -> describe(rows, clusterId))
                 .toList();
-        others = found;
-        warn(found);
-
-        Rows unknown = clusters.remove("");
-        long firstNeededId = Math.min(firstId(own), firstId(unknown));
-        if (isSettled && candidate.id < firstNeededId) {
-            floor = candidate.id;
-        } else if (floor >= firstNeededId) {
-            floor = 0;
-        }
-        if (isSettled) {
-            long lastId =
-                    clusters.values().stream().mapToLong(Rows::lastId).max().orElse(0);
-            if (lastId != candidate.id) {
-                candidate = lastId == 0 ? NONE : new Candidate(lastId, number(NEXT_TRANSACTION));
-            }
-        }
-    }
-
-    private static long firstId(@Nullable Rows rows) {
-        return rows == null ? Long.MAX_VALUE : rows.firstId;
-    }
-
-    private long number(String query) throws SQLException {
-        return sql.query(query, row -> row.getLong(1)).get(0);
+        warn(others);
     }
 
     /** Rows whose cluster is unknown get an empty one. */

@@ -17,17 +17,19 @@ final class Destination {
     static final String TOKEN_PREFIX = "/";
 
     /** The header's key after its length, and all but the last byte of the value's length. */
-    static final String HEADER_START =
+    private static final String HEADER_START =
             "decode('00000010" + HexFormat.of().formatHex(HEADER.getBytes(UTF_8)) + "000000', 'hex')";
 
+    private static final String HAS_TAG = "substr(r.headers, 1, 23) = " + HEADER_START;
+    private static final String VALUE = "encode(substr(r.headers, 25, get_byte(r.headers, 23)), 'escape')";
+
     /** SQL for the tag of the row {@code r}, or null. A row of release 0.7 has none. */
-    static final String TAG = "(CASE WHEN substr(r.headers, 1, 23) = " + HEADER_START
-            + " THEN encode(substr(r.headers, 25, get_byte(r.headers, 23)), 'escape') END)";
+    static final String TAG = "(CASE WHEN " + HAS_TAG + " THEN " + VALUE + " END)";
 
     /** A restart of the server counts as a sign of life, because no writer could give one before it. */
     private static final String CLUSTER = """
             coalesce(
-                CASE WHEN left(:tag, 1) <> '/' THEN :tag WHEN :tag IS NOT NULL THEN (
+                CASE WHEN NOT :hasTag THEN NULL WHEN substr(r.headers, 25, 1) <> '/' THEN :tag ELSE (
                     SELECT CASE
                         WHEN w.cluster_id <> '' THEN w.cluster_id
                         WHEN greatest(r.created_at, to_timestamp(w.suffix::float8), pg_postmaster_start_time())
@@ -42,7 +44,9 @@ final class Destination {
      * reached its cluster.
      */
     static String clusterSql(Duration lease) {
-        return CLUSTER.replace(":tag", TAG).replace(":leaseMs", Long.toString(lease.toMillis()));
+        return CLUSTER.replace(":hasTag", HAS_TAG)
+                .replace(":tag", VALUE)
+                .replace(":leaseMs", Long.toString(lease.toMillis()));
     }
 
     static boolean isToken(String cluster) {

@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews the {@link Writer}'s lease and takes the {@link Census}. It has its own thread, because the relay's can wait
- * for a broker, and must not wait for a count. Owned by that thread, except for {@link #stop}.
+ * Renews the {@link Writer}'s lease, raises the {@link Floor} and takes the {@link Census}. It has its own thread,
+ * because the relay's can wait for a broker, and must not wait for a count. Owned by that thread, except for
+ * {@link #stop}.
  */
 final class Monitor {
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
@@ -19,6 +20,7 @@ final class Monitor {
     private static final int PAUSE_FACTOR = 20;
 
     private final Writer writer;
+    private final Floor floor;
     private final Census census;
     private final BooleanSupplier hasRows;
     private final long intervalNs;
@@ -26,8 +28,9 @@ final class Monitor {
     private long censusDueNs = System.nanoTime();
     private boolean hasFailed;
 
-    Monitor(Writer writer, Census census, BooleanSupplier hasRows, Duration lease) {
+    Monitor(Writer writer, Floor floor, Census census, BooleanSupplier hasRows, Duration lease) {
         this.writer = writer;
+        this.floor = floor;
         this.census = census;
         this.hasRows = hasRows;
         intervalNs = lease.toNanos() / 10;
@@ -47,13 +50,11 @@ final class Monitor {
     private void step() {
         try {
             writer.store();
-            long startNs = System.nanoTime();
             String clusterId = writer.clusterId();
             if (!hasRows.getAsBoolean()) {
                 census.onEmpty();
-            } else if (!clusterId.isEmpty() && startNs - censusDueNs >= 0) {
-                census.take(clusterId);
-                censusDueNs = startNs + PAUSE_FACTOR * (System.nanoTime() - startNs);
+            } else if (!clusterId.isEmpty()) {
+                examineRows(clusterId);
             }
             hasFailed = false;
         } catch (SQLException | RuntimeException e) {
@@ -61,6 +62,17 @@ final class Monitor {
                 LOG.warn("cannot check the clusters of the outbox's rows, and tries again: {}", e.toString());
             }
             hasFailed = true;
+        }
+    }
+
+    private void examineRows(String clusterId) throws SQLException {
+        if (census.mayHaveOthers()) {
+            floor.raise(clusterId);
+        }
+        long startNs = System.nanoTime();
+        if (startNs - censusDueNs >= 0) {
+            census.take(clusterId);
+            censusDueNs = startNs + PAUSE_FACTOR * (System.nanoTime() - startNs);
         }
     }
 

@@ -63,12 +63,13 @@ public final class Outbox implements AutoCloseable {
         GroupTable groups = new GroupTable(sql);
         Writer writer = new Writer(groups);
         sender = new Sender(sql, relayDatabase, writer);
-        census = new Census(sql);
-        OutboxTable table = new OutboxTable(sql, groups, relayDatabase, writer, census);
+        Floor floor = new Floor(sql);
+        census = new Census(sql, floor);
+        OutboxTable table = new OutboxTable(sql, groups, relayDatabase, writer, floor);
         waker = new Waker(partition.topic());
         Relay.Setup setup = new Relay.Setup(table, groups, writer, partition, producer, settings.takeover);
         relay = new Relay(setup, waker, connector, settings.adoptsRows);
-        monitor = new Monitor(writer, census, relay::hasSeenRows, settings.takeover);
+        monitor = new Monitor(writer, floor, census, relay::hasSeenRows, settings.takeover);
         wakerThread = new Runner("tidemark-outbox-waker-" + settings.name, Runner.DETACHED).newThread(waker::run);
         monitorThread = new Runner("tidemark-outbox-monitor-" + settings.name, Runner.DETACHED).newThread(monitor::run);
         relayThread = new Runner("tidemark-outbox-" + settings.name, Runner.DETACHED)

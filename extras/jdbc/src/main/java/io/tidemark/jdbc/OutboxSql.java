@@ -28,12 +28,16 @@ final class OutboxSql {
     }
 
     /** Like {@link #expand}, for a statement that is a constant. */
-    String cached(String sql) {
+    private String cached(String sql) {
         return constants.computeIfAbsent(sql, this::expand);
     }
 
     <T> List<T> query(String sql, Database.RowReader<T> reader, Object... arguments) throws SQLException {
         return database.query(cached(sql), reader, arguments);
+    }
+
+    long number(String sql, Object... arguments) throws SQLException {
+        return query(sql, row -> row.getLong(1), arguments).get(0);
     }
 
     void execute(String sql, Object... arguments) throws SQLException {

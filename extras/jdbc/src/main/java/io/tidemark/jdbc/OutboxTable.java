@@ -13,21 +13,13 @@ final class OutboxTable {
 
     private static final int TOPICS_MAX = 10_000;
 
-    /** The {@link Census}'s floor ends at once when its row is moved or deleted. */
-    private static final String OWN = """
-            own AS MATERIALIZED (
-                SELECT given.cluster, coalesce((
-                    SELECT id FROM tidemark_outbox r WHERE id = ?::bigint AND :cluster <> given.cluster), 0) AS floor
-                FROM (SELECT ?::text AS cluster) given)
-            """;
-
     private static final String BYTES = "coalesce(length(key), 0) + coalesce(length(value), 0) + length(headers)";
 
     /**
      * Steps through the index from topic to topic, so its cost does not depend on the backlog. An instance that does
      * not know its cluster sees all rows.
      */
-    private static final String HEADS = "WITH RECURSIVE " + OWN + """
+    private static final String HEADS = "WITH RECURSIVE " + Floor.OWN + """
             , topics AS (
                 SELECT '' COLLATE "C" AS topic
                 UNION ALL
@@ -47,7 +39,7 @@ final class OutboxTable {
      * With an equality for the topic, the planner may walk the primary key through other topics' rows. For an empty
      * array of ids, it may walk the whole other index.
      */
-    private static final String READ = "WITH " + OWN + """
+    private static final String READ = "WITH " + Floor.OWN + """
             , held AS MATERIALIZED (
                 SELECT id, topic, key FROM tidemark_outbox WHERE id = ANY (?::bigint[] || 0::bigint))
             SELECT * FROM (
@@ -129,20 +121,20 @@ final class OutboxTable {
     private final GroupTable groups;
     private final RelayDatabase relayDatabase;
     private final Writer writer;
-    private final Census census;
+    private final Floor floor;
     private final String heads;
 
-    OutboxTable(OutboxSql sql, GroupTable groups, RelayDatabase relayDatabase, Writer writer, Census census) {
+    OutboxTable(OutboxSql sql, GroupTable groups, RelayDatabase relayDatabase, Writer writer, Floor floor) {
         this.sql = sql;
         this.groups = groups;
         this.relayDatabase = relayDatabase;
         this.writer = writer;
-        this.census = census;
+        this.floor = floor;
         heads = HEADS.replace(":database", relayDatabase.expression());
     }
 
     Survey survey() throws SQLException {
-        Object[] values = {census.floor(), writer.clusterId(), TOPICS_MAX};
+        Object[] values = {floor.id(), writer.clusterId(), TOPICS_MAX};
         List<Line> lines = sql.query(heads, Line::read, values);
         if (lines.isEmpty()) {
             groups.register();
@@ -168,7 +160,7 @@ final class OutboxTable {
             return List.of();
         }
         Object[] values = {
-            census.floor(),
+            floor.id(),
             writer.clusterId(),
             array(heldIds),
             topics.toArray(String[]::new),
@@ -201,7 +193,7 @@ final class OutboxTable {
     void adopt() throws SQLException {
         String clusterId = writer.clusterId();
         groups.adopt(clusterId);
-        long lastId = sql.query(LAST_ID, row -> row.getLong(1)).get(0);
+        long lastId = sql.number(LAST_ID);
         for (long id = 0; id < lastId; ) {
             List<Long> end = sql.query(ADOPT, row -> row.getLong(1), id, ROWS_MAX, BATCH_BYTES, clusterId, clusterId);
             id = end.isEmpty() ? lastId : end.get(0);

@@ -211,26 +211,29 @@ class OutboxClustersTest extends DatabaseCase {
     void shouldRaiseTheFloorOnlyAboveRowsThatAreDone() throws SQLException {
         first.close();
         Outbox second = stoppedInOtherCluster();
-        Census census = new Census(new OutboxSql(new Database(pool, "tidemark_outbox"), name, LEASE));
+        OutboxSql statements = new OutboxSql(new Database(pool, "tidemark_outbox"), name, LEASE);
+        Floor floor = new Floor(statements);
         try (Connection slow = pool.getConnection()) {
             slow.setAutoCommit(false);
             first.send(slow, topic.record("k", "late"));
-            send(second, pool, topic.record("k", "other"));
-            assertEquals(0, floorAfterCounts(census));
+            send(second, pool, topic.record("k", "other"), topic.record("k", "other"));
+            assertEquals(0, raise(floor));
             slow.commit();
         }
-        assertEquals(0, floorAfterCounts(census));
-
+        assertEquals(0, raise(floor));
+        sql("CREATE TABLE backup AS SELECT * FROM tidemark_outbox WHERE id = 1");
         sql("DELETE FROM tidemark_outbox WHERE id = 1");
-        await(true, () -> floorAfterCounts(census) == 2);
+        await(3L, () -> raise(floor));
+
+        sql("INSERT INTO tidemark_outbox OVERRIDING SYSTEM VALUE TABLE backup");
+        new Census(statements, floor).take(idOf(client));
+        assertEquals(0, floor.id());
     }
 
-    private static long floorAfterCounts(Census census) {
+    private static long raise(Floor floor) {
         try {
-            for (int i = 0; i < 3; i++) {
-                census.take(idOf(client));
-            }
-            return census.floor();
+            floor.raise(idOf(client));
+            return floor.id();
         } catch (SQLException e) {
             throw new AssertionError(e);
         }
