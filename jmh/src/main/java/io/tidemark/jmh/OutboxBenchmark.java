@@ -50,8 +50,12 @@ public class OutboxBenchmark {
         if (benchmark.getBenchmark().endsWith("drain")) {
             try (Connection connection = pool.getConnection();
                     Statement insert = connection.createStatement()) {
-                insert.execute("INSERT INTO tidemark_outbox (name, topic, key, value, headers) SELECT 'shop', 'orders',"
-                        + " n::text::bytea, '" + VALUE + "', '' FROM generate_series(1, " + BACKLOG + ") n");
+                connection.setAutoCommit(false);
+                outbox.send(connection, TOPIC.record("key", VALUE));
+                insert.execute("INSERT INTO tidemark_outbox (name, topic, key, value, headers)"
+                        + " SELECT name, topic, n::text::bytea, value, headers FROM generate_series(2, " + BACKLOG
+                        + ") n, (SELECT * FROM tidemark_outbox ORDER BY id DESC LIMIT 1) sent");
+                connection.commit();
             }
         }
     }
