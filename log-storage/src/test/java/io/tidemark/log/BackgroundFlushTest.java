@@ -209,6 +209,41 @@ class BackgroundFlushTest {
     }
 
     @Test
+    void shouldParkANewReplicaWithOneFsyncAndFlushItLater() throws IOException {
+        try (LogStore store = open("data", disk, FLUSH_BYTES)) {
+            final Log log = store.openReplica(ORDERS, TOPIC, LARGE, () -> Log.NO_OFFSET);
+            append(log, 2);
+            final long fsyncs = disk.calls(Call.FORCE) + disk.calls(Call.SYNC_DIRECTORY);
+
+            log.core().park();
+
+            assertFalse(log.core().active().isWriting());
+            assertEquals(fsyncs + 1, disk.calls(Call.FORCE) + disk.calls(Call.SYNC_DIRECTORY));
+            assertEquals(0, log.flushedOffset());
+            log.flush();
+            disk.writeDurableImage(root.resolve("data"), root.resolve("image"));
+        }
+        try (LogStore store = open("image", new SystemFileSystem(), FLUSH_BYTES)) {
+            assertEquals(
+                    2,
+                    store.openReplica(ORDERS, TOPIC, LARGE, () -> Log.NO_OFFSET).logEndOffset());
+        }
+    }
+
+    @Test
+    void shouldFailANewReplicaIfTheFsyncOfItsParkingFails() {
+        final LogStore store = open("data", disk, FLUSH_BYTES);
+        final Log log = store.openReplica(ORDERS, TOPIC, LARGE, () -> Log.NO_OFFSET);
+        append(log, 2);
+        disk.failNth(Call.FORCE, BackgroundFlushTest::isSegment, 1, new IOException("injected"));
+
+        log.core().park();
+
+        assertTrue(log.isFailed());
+        store.abandon();
+    }
+
+    @Test
     void shouldStartFlushesWhileMaintenanceIsLate() {
         try (LogStore store = open("data", disk, FLUSH_BYTES)) {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);

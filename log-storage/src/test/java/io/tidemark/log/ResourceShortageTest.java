@@ -10,6 +10,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.watchdog.MemoryDisk;
@@ -20,12 +21,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A log stays usable through a lack of descriptors, and of space on a copy-on-write file system. */
 @Tag("windows")
@@ -179,6 +184,77 @@ class ResourceShortageTest {
                 Host.class,
                 List.of(directory.resolve("data").toString()))) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
+        }
+    }
+
+    /** 1,200 new logs have more active segments than the limit, and one log has as many rolled ones. */
+    @ParameterizedTest
+    @ValueSource(ints = {1200, 1})
+    @EnabledOnOs(OS.LINUX)
+    @Tag("windows-long")
+    void shouldResumeAfterUnflushedSegmentsUsedAllDescriptors(int logs) throws IOException, InterruptedException {
+        final List<String> limited = List.of("bash", "-c", "ulimit -n 1024; exec \"$0\" \"$@\"");
+        final List<String> arguments = List.of(directory.resolve("data").toString(), Integer.toString(logs));
+        try (ForkedJvm jvm = ForkedJvm.start(limited, directory, Burst.class, arguments)) {
+            assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
+        }
+    }
+
+    /** Fills 1,200 segments, and runs maintenance only when a call has failed, as if the disk were busy. */
+    static final class Burst {
+        private static final int SEGMENTS = 1200;
+        private static final int CYCLES_MAX = 10;
+
+        private long nowMs = 1;
+        private int cycles;
+
+        private Burst() {}
+
+        public static void main(String[] args) throws Exception {
+            Host.loadClasses();
+            new Burst().run(Path.of(args[0]), Integer.parseInt(args[1]));
+            System.out.println("done");
+        }
+
+        private void run(Path path, int count) {
+            final LogConfig config =
+                    LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
+            try (LogStore store = LogStore.open(
+                    path, LogStoreConfig.defaults(), new SystemFileSystem(), () -> nowMs, () -> nowMs * 1_000_000)) {
+                final List<Log> logs = IntStream.range(0, count)
+                        .mapToObj(i -> store.openLog(new TopicPartition("orders", i), new UUID(4, 2), config))
+                        .toList();
+                // Opening a jar needs a descriptor too.
+                assertEquals(count, logs.size());
+                for (int i = 0; i < SEGMENTS; i++) {
+                    final Log log = logs.get(i % count);
+                    maintainUntilDone(store, () -> log.append(new byte[600]));
+                }
+                assertTrue(cycles > 0, "the descriptors never ran out");
+                for (final Log log : logs) {
+                    maintainUntilDone(store, log::flush);
+                    assertEquals(SEGMENTS / count, log.flushedOffset());
+                }
+                store.maintain();
+                for (final Log log : logs) {
+                    assertEquals(SEGMENTS / count, log.read(0, SEGMENTS).size());
+                }
+            }
+        }
+
+        private void maintainUntilDone(LogStore store, Runnable call) {
+            while (true) {
+                try {
+                    call.run();
+                    return;
+                } catch (final DiskFullException e) {
+                    if (++cycles > CYCLES_MAX) {
+                        throw e;
+                    }
+                    nowMs += 1000;
+                    store.maintain();
+                }
+            }
         }
     }
 

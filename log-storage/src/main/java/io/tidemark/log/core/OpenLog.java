@@ -389,8 +389,9 @@ public final class OpenLog implements SizeLimit.Counted {
 
     /** Unmaps and closes the active segment, or asks the owner thread to if there is one. Blocks on fsync. */
     public int park() {
-        flusher.flush();
-        final int work = writes.park();
+        final long endOffset = segments.view().endOffset();
+        flusher.flushBeforeParking();
+        final int work = writes.park(endOffset);
         try {
             return work + flusher.closeParked();
         } catch (final IOException e) {

@@ -662,6 +662,20 @@ public final class Segment {
         }
     }
 
+    /** Fsyncs and closes the file unless a writer needs it. Needs no descriptor, but the flush lock. */
+    public void releaseFile() throws IOException {
+        if (hasIdleFile() && unflushedBytes() > 0) {
+            force();
+        }
+        if (unflushedBytes() == 0) {
+            closeIfIdle();
+        }
+    }
+
+    private synchronized boolean hasIdleFile() {
+        return !pinned && file.isOpen();
+    }
+
     /** See {@link SegmentFile#doubt}. Requires the flush lock. */
     public void doubt(int from, int to) {
         file.doubt(from, to);
@@ -671,10 +685,15 @@ public final class Segment {
     public void force() throws IOException {
         if (!sealed) {
             final int bytes = size();
+            final boolean wasOpen = file.isOpen();
             try (FileHandle open = beginForce()) {
                 open.force();
             }
             flushedSize = bytes;
+            if (!wasOpen && unflushedBytes() == 0) {
+                // One flush may cover more segments than the process has descriptors.
+                closeIfIdle();
+            }
         }
     }
 

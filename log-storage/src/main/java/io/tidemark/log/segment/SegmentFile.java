@@ -39,6 +39,10 @@ final class SegmentFile {
         return open;
     }
 
+    synchronized boolean isOpen() {
+        return handle != null;
+    }
+
     /** Detaches the handle, if any. The caller must close it. */
     synchronized @Nullable SharedHandle take() {
         final SharedHandle open = handle;

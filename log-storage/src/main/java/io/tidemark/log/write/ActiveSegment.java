@@ -51,6 +51,8 @@ public final class ActiveSegment {
     private volatile boolean rollRequested;
     /** Whether the owner should release the active segment's mapping. */
     private volatile boolean parkRequested;
+    /** The log end at that request. A log that was written since is not idle. */
+    private volatile long idleEndOffset;
     /** Whether the mapping was released and the file should be closed. */
     private volatile boolean parked;
 
@@ -95,7 +97,8 @@ public final class ActiveSegment {
         }
     }
 
-    void requestPark() {
+    void requestPark(long endOffset) {
+        idleEndOffset = endOffset;
         parkRequested = true;
     }
 
@@ -339,13 +342,33 @@ public final class ActiveSegment {
     /** Releases the mapping so that maintenance can close the file. The next append reopens both. */
     private int park() throws IOException {
         final SegmentWriter writer = current;
-        if (writer == null || flushPoint.flushedOffset() < segments.view().endOffset()) {
+        if (writer == null || segments.view().endOffset() > Math.max(idleEndOffset, flushPoint.flushedOffset())) {
             return 0;
         }
         fileCheck.requireActive();
         stop(writer);
         markParked(true);
         return 1;
+    }
+
+    /**
+     * Fsyncs and closes the segment files that no writer uses. Unlike a flush, this needs no descriptor, so it works
+     * even if such files are all that the process may have. The flushed offset stays. Any thread.
+     */
+    void releaseFiles() {
+        synchronized (status.flushLock()) {
+            final LogView view = segments.view();
+            try {
+                for (int i = view.firstUnsealed(); i < view.segmentCount() && status.isUsable(); i++) {
+                    view.segment(i).releaseFile();
+                }
+            } catch (final NoDescriptorException e) {
+                // The next flush tries again.
+            } catch (final IOException e) {
+                // Before the lock is released, because a repeated fsync can falsely succeed.
+                status.failInBackground("log cannot be flushed to disk", e);
+            }
+        }
     }
 
     /** Rolls without preallocating; the first batch allocates the blocks. */

@@ -129,6 +129,9 @@ public final class BackgroundFlush {
         } catch (final IOException | RuntimeException | Error e) {
             if ((!(e instanceof IOException) && Runner.isOutOfMemory(e)) || NoDescriptorException.explains(e)) {
                 retryAtMs = context.storeClock().nowMs() + DESCRIPTOR_RETRY_MS;
+                if (NoDescriptorException.explains(e)) {
+                    active.releaseFiles();
+                }
             } else {
                 failUnlessClosed(e);
             }

@@ -104,9 +104,9 @@ public final class GuardedWrites {
         return runOwnerWork();
     }
 
-    /** Like {@link #roll}, but unmaps the active segment if it is flushed. */
-    public int park() {
-        active.requestPark();
+    /** Like {@link #roll}, but unmaps the active segment unless it has unflushed records from an offset on. */
+    public int park(long endOffset) {
+        active.requestPark(endOffset);
         return runOwnerWork();
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.log.write;
 
+import io.tidemark.log.DiskFullException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.EpochHistory;
 import io.tidemark.log.checkpoint.LeaderEpochs;
@@ -285,6 +286,25 @@ public final class LogFlusher {
         status.changed().set();
     }
 
+    /** Flushes the log if that is cheap and possible. {@link #closeParked} fsyncs the segment in any case. */
+    public void flushBeforeParking() {
+        try {
+            if (!isNewReplica()) {
+                flush();
+            }
+        } catch (final DiskFullException e) {
+            // A flush may need a descriptor, and only parking frees one.
+            if (!NoDescriptorException.explains(e)) {
+                throw e;
+            }
+        }
+    }
+
+    /** Its first flush takes five fsyncs, for which the appends of a new topic's other partitions would wait. */
+    private boolean isNewReplica() {
+        return context.isReplica() && flushPoint.directorySync().isNew();
+    }
+
     public int closeParked() throws IOException {
         if (!active.isParked()) {
             return 0;
@@ -294,10 +314,15 @@ public final class LogFlusher {
             if (!status.isUsable() || active.writer() != null) {
                 return 0;
             }
+            if (isNewReplica()) {
+                active.releaseFiles();
+                return 1;
+            }
             try {
                 forceOrFail();
             } catch (final NoDescriptorException e) {
                 active.markParked(true);
+                active.releaseFiles();
                 return 0;
             }
             return 1;
