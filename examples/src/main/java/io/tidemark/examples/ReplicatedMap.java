@@ -7,6 +7,7 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
+import io.tidemark.client.RecordsLostException;
 import io.tidemark.log.TopicPartition;
 import java.time.Duration;
 import java.util.HashMap;
@@ -42,10 +43,24 @@ public final class ReplicatedMap implements AutoCloseable {
         consumer.readBarrier(consumer.assignment()).forEach((partition, end) -> {
             // Compare positions, because compaction may have removed the record just below the end.
             while (consumer.position(partition) < end && !Thread.currentThread().isInterrupted()) {
-                consumer.poll(Duration.ofMillis(100)).forEach(this::apply);
+                poll();
             }
         });
         return new TreeMap<>(entries);
+    }
+
+    private void poll() {
+        try {
+            consumer.poll(Duration.ofMillis(100)).forEach(this::apply);
+        } catch (RecordsLostException e) {
+            if (e.fromOffset() < consumer.position(new TopicPartition(e.topic(), e.partition()))) {
+                // An unclean election has lost writes that are in this copy. A new instance builds a correct one.
+                throw e;
+            }
+            // Salvage has removed corrupt records, at which every instance would stop.
+            System.out.println("some keys may have older values: " + e.getMessage());
+            consumer.seek(e.topic(), e.partition(), e.toOffset());
+        }
     }
 
     private void apply(ConsumedRecord record) {

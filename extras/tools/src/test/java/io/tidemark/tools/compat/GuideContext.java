@@ -1,5 +1,6 @@
 package io.tidemark.tools.compat;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -119,6 +120,19 @@ public abstract class GuideContext implements AutoCloseable {
         ORDERS.forEach(order -> log.append(bytes("customer-7"), bytes(order)));
         log.flush();
         return log;
+    }
+
+    /** Writes a log with the orders, and with a further record at an offset that salvage then removes. */
+    public Path salvagedOrders(Path dir, int lostOffset) throws IOException {
+        List<String> values = new ArrayList<>(ORDERS);
+        values.add(lostOffset, "kiwis");
+        try (Log log = Log.open(dir)) {
+            values.forEach(value -> log.append(bytes(value)));
+        }
+        Path segment = dir.resolve("log-0/00000000000000000000.log");
+        Files.writeString(segment, Files.readString(segment, ISO_8859_1).replace("kiwis", "kiwiz"), ISO_8859_1);
+        assertEquals(1, Log.salvage(dir).lostOffsets());
+        return dir;
     }
 
     /** Returns the cluster, which has one broker unless the script has asked for more. */
