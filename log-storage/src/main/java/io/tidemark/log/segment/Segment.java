@@ -59,7 +59,7 @@ public final class Segment {
     private volatile boolean sealed;
     private volatile boolean areGapsLegal;
     private final AtomicInteger fsyncs = new AtomicInteger();
-    private boolean pinned;
+    private volatile boolean pinned;
     private boolean held;
     /** Whether {@link #mapping} was installed by a writer. */
     private boolean isWritable;
@@ -664,16 +664,12 @@ public final class Segment {
 
     /** Fsyncs and closes the file unless a writer needs it. Needs no descriptor, but the flush lock. */
     public void releaseFile() throws IOException {
-        if (hasIdleFile() && unflushedBytes() > 0) {
+        if (!pinned && file.isOpen() && unflushedBytes() > 0) {
             force();
         }
         if (unflushedBytes() == 0) {
             closeIfIdle();
         }
-    }
-
-    private synchronized boolean hasIdleFile() {
-        return !pinned && file.isOpen();
     }
 
     /** See {@link SegmentFile#doubt}. Requires the flush lock. */

@@ -59,7 +59,8 @@ final class SampleOutbox {
                 }
                 run(source, """
                         CREATE FUNCTION reject() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''rejected''; END';
-                        CREATE TRIGGER reject BEFORE DELETE ON tidemark_outbox FOR EACH ROW EXECUTE FUNCTION reject()""");
+                        CREATE TRIGGER reject BEFORE DELETE ON tidemark_outbox
+                        FOR EACH ROW EXECUTE FUNCTION reject()""");
                 send(outbox, source, order("undeleted-1"), order("undeleted-2"));
                 readUntil(client, "undeleted-2");
             }
