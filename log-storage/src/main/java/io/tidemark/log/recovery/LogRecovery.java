@@ -162,6 +162,8 @@ public final class LogRecovery {
         }
         for (int i = 0; i < found.size(); i++) {
             final FoundSegment segment = found.get(i);
+            // This process may still have to trim the file. Its marker schedules that again below.
+            cleanup.cancel(segment.path);
             final long size = fileSystem.sizeOf(segment.path);
             if (size > Integer.MAX_VALUE) {
                 throw new CorruptLogException(

@@ -51,6 +51,13 @@ public final class DeferredFileCleanup {
         }
     }
 
+    /** Cancels a file's action, or waits for it to end. Call it before changing the file or its marker. */
+    public void cancel(Path file) {
+        if (isPending(file)) {
+            add(file, List.of(), isLeased -> {});
+        }
+    }
+
     /** Cancels a renamed file's action and moves its leases to the new name. */
     public void renamed(Path file, Path renamed) {
         change(file, renamed, () -> {

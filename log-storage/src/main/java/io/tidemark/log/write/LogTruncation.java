@@ -175,6 +175,8 @@ public final class LogTruncation {
             remaining[i] = view.segment(i);
         }
         if (split != null) {
+            // The trim of an earlier truncation would delete the new marker.
+            context.cleanup().cancel(split.path());
             SmallFile.commit(fileSystem, markerOf(split));
             remaining[kept - 1] = split.shortenedTo(position);
         } else if (kept == view.segmentCount()) {

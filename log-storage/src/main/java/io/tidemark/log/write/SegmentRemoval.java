@@ -112,6 +112,7 @@ public final class SegmentRemoval {
     void markDeleted(Segment segment) throws IOException {
         final FileSystem fileSystem = context.files().fileSystem();
         final Path deleted = deletedPath(segment);
+        context.cleanup().cancel(segment.path());
         try {
             fileSystem.rename(segment.path(), deleted);
         } catch (final NoSuchFileException e) {
