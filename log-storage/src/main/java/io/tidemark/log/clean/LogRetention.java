@@ -47,6 +47,7 @@ public final class LogRetention {
     private final AtomicReference<@Nullable LogStartChange> scheduled = new AtomicReference<>();
     private final long openedEnd;
     private long checkedLimit;
+    private long graceEndMs = Long.MIN_VALUE;
     private long generation;
     private long activeBase;
     private long seenEnd;
@@ -169,6 +170,15 @@ public final class LogRetention {
      */
     public boolean isUnchecked() {
         return checkedLimit < openedEnd && limit() > checkedLimit && !status.isFailed();
+    }
+
+    /** Until that time, age deletes only the segments that had expired in the store's previous run. */
+    public void beginGrace(long endMs) {
+        graceEndMs = endMs;
+    }
+
+    public boolean isInGrace(long nowMs) {
+        return nowMs < graceEndMs;
     }
 
     public void beginCheck() {

@@ -47,9 +47,9 @@ public final class StoreSetting {
     public static final Setting<Duration> RETENTION_INTERVAL = add(STORE.define(
                     "retentionInterval", Duration.ofSeconds(30))
             .between(Duration.ZERO, Duration.ofDays(1))
-            .describedAs("Maximum time between retention checks. A check runs earlier when a log with records is"
-                    + " opened or outgrows its `retentionBytes`, after a check that has rolled or deleted a"
-                    + " segment, or when the logs have grown by a sixteenth of `bytesMax`"));
+            .describedAs("Maximum time between retention checks, of which the first follows the open. A check runs"
+                    + " earlier when a log outgrows its `retentionBytes`, or when the logs have grown by a"
+                    + " sixteenth of `bytesMax`"));
     public static final Setting<Duration> SCRUB_INTERVAL = add(STORE.define("scrubInterval", Duration.ofDays(7))
             .between(Duration.ZERO, Duration.ofDays(365))
             .describedAs("Period in which all closed segments, and the active segments of replicas, are checked"

@@ -17,6 +17,7 @@ public final class StoreClock {
     private final NanoClock nanoClock;
     private final long startMs;
     private final long startNs;
+    private final long previousRunMs;
     /** Changed by the maintenance thread only. */
     private volatile WallClockHistory wallClockHistory;
     /** When the wall clock was read last. Only the maintenance thread. */
@@ -33,6 +34,12 @@ public final class StoreClock {
         startMs = last.timeMs() + (isMachineSame ? Math.max(0, passedMs) : 0);
         wallClockHistory = last.wallClock().with(startMs, wallMs);
         seenMs = startMs;
+        previousRunMs = last.timeMs();
+    }
+
+    /** Returns the last time that the previous run has recorded. */
+    public long previousRunMs() {
+        return previousRunMs;
     }
 
     public long nowMs() {

@@ -59,7 +59,7 @@ public final class StoreMaintenance {
                 storeMetadata.offsets(),
                 config,
                 context.owner().sizeLimit(),
-                context.clock().nowMs());
+                context.clock());
         this.storeMetadata = storeMetadata;
         this.removal = removal;
         this.scrubber = scrubber;

@@ -15,6 +15,7 @@ import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStartChange;
 import io.tidemark.log.state.SizeLimit;
+import io.tidemark.log.state.StoreClock;
 import io.tidemark.log.thread.Runner;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,9 +27,10 @@ import org.agrona.collections.LongArrayList;
 
 /**
  * Applies retention to all logs: decides, checkpoints the new log starts in one write, then deletes. On a full disk it
- * deletes first. A check runs at the configured interval. It runs earlier if a log may delete for the first time since
- * it was opened, if a log has outgrown {@code retentionBytes}, or if the store has grown by a part of its size limit.
- * It applies {@code Log.scheduleDeleteBefore} in the same way. Maintenance thread only.
+ * deletes first. A check runs in the first cycle, and then at the configured interval. It runs earlier if a log has
+ * outgrown {@code retentionBytes}, or if the store has grown by a part of its size limit. A broker also checks when a
+ * replica may delete for the first time, and after a roll. Other logs must not, because a job that returns after a
+ * pause still has to read them. It applies {@code Log.scheduleDeleteBefore} in the same way. Maintenance thread only.
  */
 public final class StoreRetention {
     private static final long RECOUNT_INTERVAL_MS = 1_000;
@@ -46,6 +48,7 @@ public final class StoreRetention {
     private final PinnedLogs pinned = new PinnedLogs();
     private final long intervalMs;
     private final long bytesMax;
+    private final long previousRunMs;
     private long lastMs;
     private long scheduledAtMs = Long.MIN_VALUE;
     private long grownBytes;
@@ -60,18 +63,20 @@ public final class StoreRetention {
     /** Reused between checks to avoid allocation. */
     private final List<OpenLog> logs = new ArrayList<>();
 
+    private final List<OpenLog> opened = new ArrayList<>();
     private final LongArrayList truncations = new LongArrayList();
     private final Map<OpenLog, LogStartChange> due = new LinkedHashMap<>();
     private final List<LogFacts> facts = new ArrayList<>();
     private final List<RetentionDecision> decisions = new ArrayList<>();
     private final List<RetentionDecision> checkedDecisions = new ArrayList<>();
 
-    public StoreRetention(OffsetCheckpoints offsets, LogStoreConfig config, SizeLimit sizeLimit, long nowMs) {
+    public StoreRetention(OffsetCheckpoints offsets, LogStoreConfig config, SizeLimit sizeLimit, StoreClock clock) {
         this.sizeLimit = sizeLimit;
         this.offsets = offsets;
         this.intervalMs = config.retentionInterval().toMillis();
         this.bytesMax = config.bytesMax();
-        this.lastMs = nowMs - intervalMs;
+        this.previousRunMs = clock.previousRunMs();
+        this.lastMs = clock.nowMs() - intervalMs;
     }
 
     public int run(List<OpenLog> open, List<OpenLog> changed, long nowMs) throws IOException {
@@ -83,7 +88,7 @@ public final class StoreRetention {
                 ? Math.max(isUnchecked ? 0 : PAUSE_MS, open.size() / LOGS_PER_PAUSE_MS)
                 : intervalMs;
         if (!isUnfinished && !isRejecting && !isCompacted && nowMs - lastMs < Math.min(pauseMs, intervalMs)) {
-            return work;
+            return work + checkOpened(changed, nowMs);
         }
         lastMs = nowMs;
         grownBytes = 0;
@@ -98,18 +103,47 @@ public final class StoreRetention {
             pinned.report(logs, facts, wanted, allowed, isLimited ? bytesMax : Long.MAX_VALUE, nowMs);
             final int acted = act(allowed, nowMs);
             // A roll lets the next check delete. A deletion hides the growth that follows it.
-            isOutgrown = acted > 0;
+            isOutgrown = acted > 0 && (isLimited || isReplica(logs.get(0)));
             return work + acted;
         } catch (final RuntimeException | Error e) {
             isUnfinished = Runner.isOutOfMemory(e);
             throw e;
         } finally {
-            logs.clear();
-            truncations.clear();
-            facts.clear();
-            decisions.clear();
-            due.clear();
+            endCheck();
         }
+    }
+
+    /**
+     * Checks only the standalone logs that have been opened since the last check, because a brief run would end before
+     * the next one. They roll now, and lose only what had expired in the previous run.
+     */
+    private int checkOpened(List<OpenLog> changed, long nowMs) throws IOException {
+        try {
+            for (int i = 0; i < changed.size(); i++) {
+                final OpenLog log = changed.get(i);
+                if (log.owners().context().isStandalone() && log.retention().isUnchecked()) {
+                    log.retention().beginGrace(nowMs + intervalMs);
+                    opened.add(log);
+                }
+            }
+            decide(opened, nowMs);
+            return act(checked(decisions), nowMs);
+        } finally {
+            endCheck();
+        }
+    }
+
+    private void endCheck() {
+        opened.clear();
+        logs.clear();
+        truncations.clear();
+        facts.clear();
+        decisions.clear();
+        due.clear();
+    }
+
+    private static boolean isReplica(OpenLog log) {
+        return log.owners().context().replicaLimits() != null;
     }
 
     private void observeSizes(List<OpenLog> changed) {
@@ -117,7 +151,7 @@ public final class StoreRetention {
             final OpenLog log = changed.get(i);
             grownBytes += log.retention().pollGrowth();
             isOutgrown |= log.retention().isOversized();
-            isUnchecked |= log.retention().isUnchecked();
+            isUnchecked |= isReplica(log) && log.retention().isUnchecked();
         }
         isOutgrown |= grownBytes > bytesMax / GROWTH_PART;
     }
@@ -189,8 +223,14 @@ public final class StoreRetention {
             logs.add(log);
             log.retention().beginCheck();
             truncations.addLong(log.retention().truncations());
-            facts.add(PinnedLogs.marked(log, log.retention().facts(nowMs)));
-            decisions.add(RetentionPolicy.decide(facts.get(facts.size() - 1), log.retentionRules(), nowMs));
+            final LogFacts found = PinnedLogs.marked(log, log.retention().facts(nowMs));
+            RetentionDecision decision = RetentionPolicy.decide(found, log.retentionRules(), nowMs);
+            if (log.retention().isInGrace(nowMs)) {
+                final RetentionDecision earlier = RetentionPolicy.decide(found, log.retentionRules(), previousRunMs);
+                decision = new RetentionDecision(earlier.dropped(), decision.rollsActive());
+            }
+            facts.add(found);
+            decisions.add(decision);
         }
     }
 
@@ -249,7 +289,7 @@ public final class StoreRetention {
         final long sharedStart = Math.min(retainedFrom, facts.get(number).startOffsetWithout(ofOthers.dropped()));
         try {
             if (startOffset <= sharedStart
-                    || log.owners().context().replicaLimits() == null
+                    || !isReplica(log)
                     || eviction.evict(sharedStart, change, startOffset > retainedFrom)) {
                 due.put(log, change);
             } else {
