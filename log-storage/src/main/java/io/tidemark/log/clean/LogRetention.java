@@ -48,6 +48,7 @@ public final class LogRetention {
     private final long openedEnd;
     private long checkedLimit;
     private long graceEndMs = Long.MIN_VALUE;
+    private boolean isArchiveChecked;
     private long generation;
     private long activeBase;
     private long seenEnd;
@@ -170,6 +171,13 @@ public final class LogRetention {
      */
     public boolean isUnchecked() {
         return checkedLimit < openedEnd && limit() > checkedLimit && !status.isFailed();
+    }
+
+    /** Returns true once, when the archive has confirmed the first objects for which a deletion was waiting. */
+    public boolean pollArchiveCheck() {
+        final boolean isFirst = !isArchiveChecked && segments.remote().checkedBelow() > 0;
+        isArchiveChecked |= isFirst;
+        return isFirst;
     }
 
     /** Until that time, age deletes only the segments that had expired in the store's previous run. */

@@ -56,10 +56,7 @@ public final class StoreMaintenance {
         this.flusher = new StoreFlusher(config.flushBytes());
         this.writers = writers;
         this.retention = new StoreRetention(
-                storeMetadata.offsets(),
-                config,
-                context.owner().sizeLimit(),
-                context.clock());
+                storeMetadata.offsets(), config, context.owner().sizeLimit(), context.clock());
         this.storeMetadata = storeMetadata;
         this.removal = removal;
         this.scrubber = scrubber;

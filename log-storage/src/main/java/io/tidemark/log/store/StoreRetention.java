@@ -115,7 +115,8 @@ public final class StoreRetention {
 
     /**
      * Checks only the standalone logs that have been opened since the last check, because a brief run would end before
-     * the next one. They roll now, and lose only what had expired in the previous run.
+     * the next one. They roll now, and lose only what had expired in the previous run. A log with local retention is
+     * checked once more when its archive has confirmed those records.
      */
     private int checkOpened(List<OpenLog> changed, long nowMs) throws IOException {
         try {
@@ -123,6 +124,8 @@ public final class StoreRetention {
                 final OpenLog log = changed.get(i);
                 if (log.owners().context().isStandalone() && log.retention().isUnchecked()) {
                     log.retention().beginGrace(nowMs + intervalMs);
+                    opened.add(log);
+                } else if (log.retention().pollArchiveCheck()) {
                     opened.add(log);
                 }
             }
