@@ -8,7 +8,7 @@ package io.tidemark.log;
  * @param cutBytes bytes truncated after the last valid batch, including preallocated space
  * @param droppedSegments segments removed after a torn write
  * @param lostOffsets the number of flushed offsets missing at the log end, to be restored or fetched from another
- *     replica
+ *     replica. For the copy of a running log, it includes those before the first segment, unless the archive has them
  */
 public record RecoveryReport(boolean scanned, long scannedBytes, long cutBytes, int droppedSegments, long lostOffsets) {
     /** The report of a log that needed no recovery. */

@@ -421,7 +421,7 @@ class LiveCopyTest {
         }
     }
 
-    /** Returns how many offsets the copy lacks at its end. */
+    /** Returns how many offsets the copy lacks at its ends. */
     private long check(String what, Path copy, long startBefore, long flushedBefore) {
         final long lacking;
         final long end;
@@ -429,7 +429,7 @@ class LiveCopyTest {
                 Log copied = open(copy, LogConfig.defaults())) {
             lacking = copied.recoveryReport().lostOffsets();
             end = copied.logEndOffset();
-            assertEquals(lacking > 0 ? 1 : 0, warnings.count("lacks records"), what);
+            assertEquals(lacking > 0, warnings.count("lacks records") + warnings.count("lacks its first") > 0, what);
             assertTrue(end >= flushedBefore, what + ", end=" + end + ", flushed=" + flushedBefore);
             assertTrue(copied.logStartOffset() >= startBefore && copied.logStartOffset() <= log.logStartOffset(), what);
             assertEquals(config.cleanupPolicy(), copied.config().cleanupPolicy(), what);

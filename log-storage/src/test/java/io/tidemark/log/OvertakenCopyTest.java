@@ -162,6 +162,33 @@ class OvertakenCopyTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, false, 4", "1, false, 3", "1, true, 7"})
+    void shouldCountMissingFirstSegments(int start, boolean lacksEnd, int lost) throws Exception {
+        final LogConfig config =
+                LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
+        try (Log log = Log.openShared(root.resolve("data"), config, STORE)) {
+            for (int i = 0; i < 16; i++) {
+                log.append(new byte[186]);
+            }
+            log.flush();
+            log.deleteRecordsBefore(start);
+            Shell.run(root, "mkdir copy; cp -a data/log-0 data/*.properties copy; rm copy/" + SEGMENT);
+            Shell.run(root, lacksEnd ? "rm copy/log-0/*012.log" : "true");
+        }
+        assertEquals(lost, Log.verify(root.resolve("copy")).lostOffsets());
+        try (Warnings warnings = new Warnings();
+                Log log = open("copy")) {
+            assertEquals(4, log.logStartOffset());
+            assertEquals(lost, log.recoveryReport().lostOffsets());
+            assertEquals(1, warnings.count("lacks its first segments"));
+            assertEquals(lacksEnd ? 1 : 0, warnings.count("lacks records"));
+        }
+        try (Log log = open("copy")) {
+            assertEquals(0, log.recoveryReport().lostOffsets());
+        }
+    }
+
     // A reclaim can then take the missing records from the archive.
     @Test
     void shouldCountAMissingEndWithoutWritingASegment() throws Exception {

@@ -14,4 +14,15 @@ import io.tidemark.log.segment.LogView;
  * @param report what had to be done
  */
 public record RecoveredLog(
-        LogView view, LeaderEpochs epochs, boolean epochsStored, long flushedOffset, RecoveryReport report) {}
+        LogView view, LeaderEpochs epochs, boolean epochsStored, long flushedOffset, RecoveryReport report) {
+    /** Adds to the lost offsets of the report. */
+    public RecoveredLog withLoss(long offsets) {
+        final RecoveryReport more = new RecoveryReport(
+                report.scanned(),
+                report.scannedBytes(),
+                report.cutBytes(),
+                report.droppedSegments(),
+                report.lostOffsets() + offsets);
+        return new RecoveredLog(view, epochs, epochsStored, flushedOffset, more);
+    }
+}

@@ -36,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClosedStandaloneLog extends ClosedLog {
     private final LowerBounds bounds;
+    /** The offsets that the recovery has missed before the first segment of a live copy. */
+    private long lostAtStart;
 
     ClosedStandaloneLog(
             TopicPartition partition,
@@ -143,14 +145,35 @@ final class ClosedStandaloneLog extends ClosedLog {
     RecoveredLog recover(LogEvidence evidence, DeferredFileCleanup cleanup) throws IOException {
         final LogRecovery recovery = check(evidence, cleanup);
         recovery.keepCutBytes();
-        return recovery.open();
+        final long firstBase = evidence.isLiveCopy() ? firstBase() : 0;
+        lostAtStart = lacksFirstSegments(evidence, firstBase) ? Math.max(0, firstBase - lostFrom(evidence)) : 0;
+        return recovery.open().withLoss(lostAtStart);
+    }
+
+    private static boolean lacksFirstSegments(LogEvidence evidence, long firstBase) {
+        return evidence.isLiveCopy()
+                && firstBase != Long.MAX_VALUE
+                && Math.min(firstBase, evidence.flushedOffset()) > evidence.logStart();
+    }
+
+    /** Returns the first offset of the log that its archive does not have. */
+    private long lostFrom(LogEvidence evidence) throws IOException {
+        final RemoteFile remote = RemoteFile.read(fileSystem, logDir.directory());
+        return Math.max(
+                evidence.logStart(), remote == null ? 0 : remote.manifest().endOffset());
+    }
+
+    private String describeFirstSegments(LogEvidence evidence, long firstBase) {
+        return "the log is a copy of a running log, and lacks its first segments: directory=" + logDir.directory()
+                + ", fromOffset=" + evidence.logStart() + ", nextOffset=" + firstBase
+                + "; unless the original deleted them during the copy, repeat the copy";
     }
 
     /** Makes the bounds file describe the log as it was opened, and warns where it could not be checked. */
     @Override
     void opened(OpenLog log, LogEvidence evidence, boolean isNew) throws IOException {
         final long start = log.view().startOffset();
-        if (log.recoveryReport().lostOffsets() > 0 && origin.isLive()) {
+        if (log.recoveryReport().lostOffsets() > lostAtStart && origin.isLive()) {
             Warnings.ofLog(evidence.describeLack(logDir.directory(), log.view().endOffset()));
         }
         if (origin.isLive()) {
@@ -169,6 +192,8 @@ final class ClosedStandaloneLog extends ClosedLog {
                     + " directory=" + logDir.directory() + ", logStartOffset=" + start + ", before="
                     + bounds.get(Bound.LOG_START) + "; delete them again");
             bounds.lower(Bound.LOG_START, start);
+        } else if (lacksFirstSegments(evidence, start)) {
+            Warnings.ofLog(describeFirstSegments(evidence, start));
         } else if (!isImported && Math.min(start, evidence.flushedOffset()) > evidence.logStart()) {
             Warnings.ofLog("the first segment starts above the recorded log start: directory=" + logDir.directory()
                     + ", fromOffset=" + evidence.logStart() + ", nextOffset=" + start
@@ -239,20 +264,15 @@ final class ClosedStandaloneLog extends ClosedLog {
 
     /** Reports what the copying has left out. Where the open would cut the copy does not limit the salvage. */
     private void checkCopy(LogEvidence evidence, Findings findings, DeferredFileCleanup cleanup) throws IOException {
-        final long flushed = evidence.flushedOffset();
         try {
             check(evidence, cleanup);
         } catch (final CorruptLogException e) {
             findings.problem(e.getMessage() + "; repeat the copy, or use Log.backup");
         }
         final long firstBase = firstBase();
-        if (firstBase != Long.MAX_VALUE && Math.min(firstBase, flushed) > evidence.logStart()) {
-            findings.problem("the log is a copy of a running log, and lacks its first segments: directory="
-                    + logDir.directory() + ", fromOffset=" + evidence.logStart() + ", nextOffset=" + firstBase
-                    + "; unless the original deleted them during the copy, repeat the copy");
-            final RemoteFile remote = RemoteFile.read(fileSystem, logDir.directory());
-            final long from = Math.max(
-                    evidence.logStart(), remote == null ? 0 : remote.manifest().endOffset());
+        if (lacksFirstSegments(evidence, firstBase)) {
+            findings.problem(describeFirstSegments(evidence, firstBase));
+            final long from = lostFrom(evidence);
             if (from < firstBase) {
                 findings.lost(partition, from, firstBase);
             }
