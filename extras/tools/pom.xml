@@ -151,6 +151,13 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
+        <!-- PowerFailureVerifyTest runs its crash tests. -->
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-log-storage</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
         <!-- ReleasedApiTest checks the API of these two. -->
         <dependency>
           <groupId>io.tidemark</groupId>

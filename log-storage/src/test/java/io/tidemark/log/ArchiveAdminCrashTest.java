@@ -71,7 +71,7 @@ class ArchiveAdminCrashTest {
             restoreObjects(before);
             final FaultyFileSystem files = new FaultyFileSystem(disk, at);
             hasCrashed = crash(files, data, at, step);
-            files.writePowerFailureImage(data, image, at);
+            PowerFailures.writeImage(files, data, image, at);
             final Map<String, byte[]> left = new TreeMap<>(store.objects());
             for (final Path directory : List.of(data, image)) {
                 final FaultyFileSystem restarted = new FaultyFileSystem(disk, -at);

@@ -76,8 +76,8 @@ class ArchiveCrashTest {
             position = 0;
             files.crashAt(step);
             hasCrashed = crash(script);
-            files.writeDurableImage(DATA, Path.of("/durable"));
-            files.writePowerFailureImage(DATA, Path.of("/random"), step);
+            PowerFailures.writeDurableImage(files, DATA, Path.of("/durable"));
+            PowerFailures.writeImage(files, DATA, Path.of("/random"), step);
             for (final String image : List.of("/data", "/durable", "/random")) {
                 final FaultyFileSystem restarted = new FaultyFileSystem(disk, -step);
                 restarted.reboot(image.equals("/data") ? files.bootId() : "next");

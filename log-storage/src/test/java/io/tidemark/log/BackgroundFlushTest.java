@@ -96,7 +96,7 @@ class BackgroundFlushTest {
 
     private List<String> afterPowerFailure(LogConfig config) throws IOException {
         final String name = "image-" + disk.calls();
-        disk.writeDurableImage(root.resolve("data"), root.resolve(name));
+        PowerFailures.writeDurableImage(disk, root.resolve("data"), root.resolve(name));
         return afterReboot(name, config);
     }
 
@@ -151,7 +151,7 @@ class BackgroundFlushTest {
 
             final List<String> all = TestBatches.records(log, 0);
             for (int seed = 0; seed < 40; seed++) {
-                disk.writePowerFailureImage(root.resolve("data"), root.resolve("image-" + seed), seed);
+                PowerFailures.writeImage(disk, root.resolve("data"), root.resolve("image-" + seed), seed);
                 final List<String> kept = afterReboot("image-" + seed, SMALL);
                 assertEquals(all.subList(0, Math.max(4, kept.size())), kept, "seed=" + seed);
             }
@@ -174,7 +174,7 @@ class BackgroundFlushTest {
         store.abandon();
 
         assertEquals(1, disk.failures());
-        disk.writeDurableImage(root.resolve("data"), root.resolve("image"));
+        PowerFailures.writeDurableImage(disk, root.resolve("data"), root.resolve("image"));
         assertTrue(Files.exists(root.resolve("image/orders-0").resolve(LogFile.SEGMENT.nameAt(4))));
     }
 

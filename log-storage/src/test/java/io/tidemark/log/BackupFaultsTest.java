@@ -140,7 +140,7 @@ class BackupFaultsTest {
                 }
                 write(log, round == 0 ? 0 : random.nextInt(20));
                 Backups.of(disk, source, backup);
-                disk.writeDurableImage(source, image);
+                PowerFailures.writeDurableImage(disk, source, image);
             }
             try (Log log = Log.openSingleWriter(image, SMALL)) {
                 assertEquals(history, records(log));
@@ -312,8 +312,8 @@ class BackupFaultsTest {
                 assertTrue(disk.hasCrashed(), e::toString);
             }
             final List<Path> images = List.of(backup, root.resolve("durable"), root.resolve("mixed"));
-            disk.writeDurableImage(backup, images.get(1));
-            disk.writePowerFailureImage(backup, images.get(2), seed + step);
+            PowerFailures.writeDurableImage(disk, backup, images.get(1));
+            PowerFailures.writeImage(disk, backup, images.get(2), seed + step);
             for (final Path left : images) {
                 if (!IS_LONG && !isComplete && !left.equals(images.get(Math.floorMod(seed + step, images.size())))) {
                     delete(left);

@@ -69,7 +69,7 @@ class CompactionCrashTest {
 
         void checkPowerFailure(long seed) throws IOException {
             final Path image = Path.of("/image-" + images++);
-            faulty.writePowerFailureImage(DATA, image, seed);
+            PowerFailures.writeImage(faulty, DATA, image, seed);
             final FaultyFileSystem rebooted = new FaultyFileSystem(disk, SEED);
             rebooted.reboot("another-boot");
             check(rebooted, image);

@@ -297,7 +297,7 @@ class CompactionTest {
             TestBatches.appendReplicated(table.log, TestBatches.replicated(10L * i, 0, "v".repeat(600)));
         }
         table.log.flush();
-        disk.writeDurableImage(DATA, Path.of("/image"));
+        PowerFailures.writeDurableImage(disk, DATA, Path.of("/image"));
         disk.reboot("another-boot");
         assertEquals(41, table.open(disk, Path.of("/image")).logEndOffset());
     }
@@ -314,7 +314,7 @@ class CompactionTest {
         table.appended.subList(2, 5).clear();
         table.append("d=1");
         table.log.flush();
-        disk.writeDurableImage(DATA, Path.of("/image"));
+        PowerFailures.writeDurableImage(disk, DATA, Path.of("/image"));
         disk.reboot("another-boot");
         table.open(disk, Path.of("/image"));
         assertEquals(List.of("a=1", "b=1", "d=1"), table.records());

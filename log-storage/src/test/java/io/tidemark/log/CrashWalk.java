@@ -147,7 +147,7 @@ final class CrashWalk {
                 assertTrue(fileSystem.hasCrashed(), () -> what + ": " + e);
             }
             final Path power = Path.of("/power");
-            fileSystem.writePowerFailureImage(DATA, power, seed + step * 17 + i);
+            PowerFailures.writeImage(fileSystem, DATA, power, seed + step * 17 + i);
             final String then = what + ", process died, then power failed at step " + i + " of the recovery";
             CrashCheck.check(script, new CrashCheck.Image(disk, power, "boot-2", then, true));
             secondPoints.incrementAndGet();
@@ -168,11 +168,11 @@ final class CrashWalk {
         Directories.copy(disk, DATA, live);
         result.add(new CrashCheck.Image(disk, live, "boot-1", what + ", process died"));
         final Path durable = Path.of("/durable");
-        fileSystem.writeDurableImage(DATA, durable);
+        PowerFailures.writeDurableImage(fileSystem, DATA, durable);
         result.add(new CrashCheck.Image(disk, durable, "boot-2", what + ", power failed, nothing more"));
         for (int i = 0; i < powerImages; i++) {
             final Path some = Path.of("/power-" + i);
-            fileSystem.writePowerFailureImage(DATA, some, seed * 31 + step * 101 + i);
+            PowerFailures.writeImage(fileSystem, DATA, some, seed * 31 + step * 101 + i);
             result.add(new CrashCheck.Image(disk, some, "boot-2", what + ", power failed, image " + i));
         }
         return result;
@@ -206,7 +206,7 @@ final class CrashWalk {
             Directories.copy(disk, again, live);
             CrashCheck.check(script, new CrashCheck.Image(disk, live, image.boot(), what + ", process died", true));
             final Path power = Path.of("/again-power");
-            fileSystem.writePowerFailureImage(again, power, seed + step * 13 + at);
+            PowerFailures.writeImage(fileSystem, again, power, seed + step * 13 + at);
             CrashCheck.check(script, new CrashCheck.Image(disk, power, "boot-3", what + ", power failed", true));
             Directories.deleteAll(disk, again);
             Directories.deleteAll(disk, live);

@@ -294,7 +294,7 @@ class DurabilityTest {
         assertEquals(lines(0, 100), records(log, 0));
         log.flush();
         final Path image = root.resolveSibling(root.getFileName() + "-image");
-        fileSystem.writeDurableImage(root, image);
+        PowerFailures.writeDurableImage(fileSystem, root, image);
         store.close();
         try (LogStore after = open(image)) {
             assertEquals(lines(0, 100), records(after.openLog(ORDERS, TOPIC, config), 0));
@@ -315,7 +315,7 @@ class DurabilityTest {
             }
             final String files = Directories.describe(root.resolve(ORDERS.toString()));
             assertTrue(files.split("\\.log", -1).length > 3, files);
-            fileSystem.writeDurableImage(root, image);
+            PowerFailures.writeDurableImage(fileSystem, root, image);
         }
         fileSystem = new FaultyFileSystem();
         fileSystem.reboot("boot-2");
@@ -430,7 +430,7 @@ class DurabilityTest {
             }
             final boolean isDone = !fileSystem.hasCrashed();
             final Path image = root.resolve("image-" + step);
-            fileSystem.writeDurableImage(directory, image);
+            PowerFailures.writeDurableImage(fileSystem, directory, image);
             for (final Path each : List.of(directory, image)) {
                 fileSystem = new FaultyFileSystem();
                 fileSystem.reboot(each == image ? "boot-2" : "boot-1");

@@ -50,7 +50,7 @@ class EpochFileTest {
             log.deleteRecordsBefore(15);
             log.truncateTo(45);
             store.maintain();
-            fileSystem.writeDurableImage(whole, disk.resolve("lost"));
+            PowerFailures.writeDurableImage(fileSystem, whole, disk.resolve("lost"));
         }
         final byte[] old = Files.readAllBytes(
                 whole.resolve(CrashScript.PARTITION.toString()).resolve(FILE));
@@ -108,7 +108,7 @@ class EpochFileTest {
             log.flush();
             store.maintain();
             assertEquals(beforeRoll, Files.readString(file));
-            fileSystem.writeDurableImage(data, disk.resolve("lost"));
+            PowerFailures.writeDurableImage(fileSystem, data, disk.resolve("lost"));
             for (int i = 0; i < 6; i++) {
                 TestBatches.append(log, 2, "x".repeat(800));
             }

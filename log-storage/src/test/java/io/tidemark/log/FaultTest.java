@@ -145,7 +145,7 @@ class FaultTest {
             log.flush();
             assertEquals(log.logEndOffset(), log.flushedOffset(), what);
             final Path power = Path.of("/power");
-            fileSystem.writeDurableImage(DATA, power);
+            PowerFailures.writeDurableImage(fileSystem, DATA, power);
             final CrashCheck.Image image = new CrashCheck.Image(disk, power, "boot-2", what + ", forced, power failed");
             try (LogStore after = CrashScript.open(power, image.fileSystem(3))) {
                 final Log recovered = after.openLog(CrashScript.PARTITION, script.topic, SMALL);
@@ -265,7 +265,7 @@ class FaultTest {
     /** Records deleted before the log start was persisted do not reappear. */
     private void checkAfterPowerFailure(FaultyFileSystem fileSystem, Path data, Log log) throws IOException {
         final Path power = directory.resolve("power");
-        fileSystem.writeDurableImage(data, power);
+        PowerFailures.writeDurableImage(fileSystem, data, power);
         final FaultyFileSystem after = new FaultyFileSystem();
         after.reboot("boot-2");
         try (LogStore store = CrashScript.open(power, after)) {

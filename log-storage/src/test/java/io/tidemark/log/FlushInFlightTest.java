@@ -138,7 +138,7 @@ class FlushInFlightTest {
         final boolean isReached = callsLeft < 0;
         callsLeft = -1;
         final Path image = root.resolve(other + "-" + point + "-image");
-        disk.writeDurableImage(directory, image);
+        PowerFailures.writeDurableImage(disk, directory, image);
         if (isReached) {
             thread[0].join();
         }
@@ -188,7 +188,7 @@ class FlushInFlightTest {
             }
             log.flush();
             final Path image = root.resolve("maintenance-" + point + "-image");
-            disk.writeDurableImage(directory, image);
+            PowerFailures.writeDurableImage(disk, directory, image);
             assertDurable(image, TestBatches.records(log, 0), "rolled at call " + point + " of maintenance");
             return isReached;
         }

@@ -109,7 +109,7 @@ class FormatLogTest {
                 assertTrue(disk.hasCrashed(), e::toString);
             }
             final Path powerless = directory.resolve("powerless-" + step);
-            disk.writePowerFailureImage(killed, powerless, seed + step);
+            PowerFailures.writeImage(disk, killed, powerless, seed + step);
             check(killed, "boot-1", "seed=" + seed + ", process killed at step " + step);
             check(powerless, "boot-2", "seed=" + seed + ", power failed at step " + step);
             Directories.deleteAll(killed);

@@ -242,7 +242,7 @@ class GroupCommitTest {
 
     private List<String> durableRecords() throws IOException {
         final Path image = root.resolve("image");
-        disk.writeDurableImage(root.resolve("data"), image);
+        PowerFailures.writeDurableImage(disk, root.resolve("data"), image);
         final FaultyFileSystem rebooted = new FaultyFileSystem();
         rebooted.reboot("after");
         try (LogStore recovered = open(image, rebooted)) {

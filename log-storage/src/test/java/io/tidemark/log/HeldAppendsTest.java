@@ -59,7 +59,7 @@ class HeldAppendsTest {
                 } else {
                     onOtherThread(() -> flush.accept(log)).join();
                 }
-                disk.writeDurableImage(directory, image);
+                PowerFailures.writeDurableImage(disk, directory, image);
             }
             try (Log log = Log.open(image)) {
                 assertEquals(10, log.read(0, 100).size(), "case=" + i);

@@ -83,7 +83,7 @@ class KilledReplicasTest {
     }
 
     private LogStore afterPowerFailure() throws IOException {
-        disk.writeDurableImage(root.resolve("data"), root.resolve("image"));
+        PowerFailures.writeDurableImage(disk, root.resolve("data"), root.resolve("image"));
         final FaultyFileSystem rebooted = new FaultyFileSystem();
         rebooted.reboot("after");
         return open("image", rebooted);

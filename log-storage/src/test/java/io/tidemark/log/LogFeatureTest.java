@@ -168,7 +168,7 @@ class LogFeatureTest {
 
             disk.heal();
             append.accept(log);
-            disk.writeDurableImage(data, root.resolve("image"));
+            PowerFailures.writeDurableImage(disk, data, root.resolve("image"));
             assertListed(root.resolve("image"), "transactions");
             final long fsyncs = disk.calls(Call.FORCE);
             append.accept(log);

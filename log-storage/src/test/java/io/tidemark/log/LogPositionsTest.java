@@ -150,7 +150,7 @@ class LogPositionsTest {
                 assertTrue(disk.hasCrashed());
             }
             final Path image = root.resolve("image");
-            disk.writePowerFailureImage(data, image, step);
+            PowerFailures.writeImage(disk, data, image, step);
             disk.restartProcess();
             disk.reboot("next");
             try (Log again = StandaloneLogs.open(store(disk, image), SMALL, false)) {

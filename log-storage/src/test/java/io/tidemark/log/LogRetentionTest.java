@@ -234,7 +234,7 @@ class LogRetentionTest {
         assertEquals(48, records(log, 52).size());
         store.maintain();
         final Path image = root.resolveSibling(root.getFileName() + "-image");
-        fileSystem.writeDurableImage(root, image);
+        PowerFailures.writeDurableImage(fileSystem, root, image);
         store.close();
         for (final Path each : List.of(root, image)) {
             fileSystem = new FaultyFileSystem();
@@ -632,7 +632,7 @@ class LogRetentionTest {
                 assertTrue(fileSystem.hasCrashed(), () -> "unexpected: " + e);
             }
             final Path image = root.resolve("image-" + step);
-            fileSystem.writeDurableImage(directory, image);
+            PowerFailures.writeDurableImage(fileSystem, directory, image);
             for (final Path each : List.of(directory, image)) {
                 fileSystem = new FaultyFileSystem();
                 fileSystem.reboot(each == image ? "boot-2" : "boot-1");

@@ -284,7 +284,7 @@ final class ModelledLog implements AutoCloseable {
 
     void failPower(long seed) throws IOException {
         final Path next = next();
-        fileSystem.writePowerFailureImage(directory, next, seed);
+        PowerFailures.writeImage(fileSystem, directory, next, seed);
         boots++;
         abandon(next);
         final List<String> found = TestBatches.records(log, log.logStartOffset());

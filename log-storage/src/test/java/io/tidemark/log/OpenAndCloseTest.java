@@ -44,7 +44,7 @@ class OpenAndCloseTest {
         try (Log log = open(source.resolve(name))) {
             log.append(new byte[10]);
             log.flush();
-            disk.writeDurableImage(source, root.resolve("image"));
+            PowerFailures.writeDurableImage(disk, source, root.resolve("image"));
         }
         try (Log log = Log.open(root.resolve("image").resolve(name))) {
             assertEquals(1, log.logEndOffset());

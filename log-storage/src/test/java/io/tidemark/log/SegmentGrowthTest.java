@@ -242,7 +242,7 @@ class SegmentGrowthTest {
                     log.flush();
                 }
                 final Path image = root.resolve("image-" + seed);
-                disk.writePowerFailureImage(data, image, seed);
+                PowerFailures.writeImage(disk, data, image, seed);
                 final FaultyFileSystem rebooted = new FaultyFileSystem();
                 rebooted.reboot("after");
                 try (Log recovered = open(image, rebooted, LogConfig.defaults())) {

@@ -156,7 +156,7 @@ class StoreGrowthTest {
         assertEquals(0, checkpointedStart());
         assertEquals(1, new DirectoryReader(fileSystem, directory, LAST).startOffset());
         final Path image = Path.of("/image");
-        fileSystem.writeDurableImage(directory, image);
+        PowerFailures.writeDurableImage(fileSystem, directory, image);
         killed.abandon();
 
         try (LogStore store = open()) {

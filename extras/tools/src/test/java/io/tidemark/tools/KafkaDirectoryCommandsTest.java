@@ -42,8 +42,8 @@ class KafkaDirectoryCommandsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3 2,0", "3 3,0", "3 4,0", "3 1,1", "0 3,1"})
-    void shouldAcceptDeletedEpochsAndPreallocatedIndexes(String entry, int exitCode) throws IOException {
+    @CsvSource({"3 2,false", "3 3,false", "3 4,false", "3 1,true", "0 3,true"})
+    void shouldAcceptDeletedEpochsAndPreallocatedIndexes(String entry, boolean isWrong) throws IOException {
         Path partition = partition();
         TestSegment.at(0).batch(0, "a", "b").batch(3, "c", "d").write(partition, 0);
         Files.writeString(partition.resolve("leader-epoch-checkpoint"), "0\n1\n" + entry + "\n");
@@ -51,7 +51,8 @@ class KafkaDirectoryCommandsTest {
         Files.write(partition.resolve("00000000000000000000.timeindex"), new byte[2400]);
 
         CommandRun verify = CommandRun.of("log", "verify", partition.toString());
-        assertEquals(exitCode, verify.exitCode(), verify.describe());
+        assertEquals(0, verify.exitCode(), verify.describe());
+        assertEquals(isWrong, !verify.out().isEmpty(), verify.describe());
         CommandRun dump = CommandRun.of("log", "dump", "--indexes", partition.toString());
         assertEquals(0, dump.exitCode(), dump.describe());
     }

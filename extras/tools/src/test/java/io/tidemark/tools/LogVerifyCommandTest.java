@@ -97,16 +97,26 @@ class LogVerifyCommandTest {
     }
 
     private void assertFound(String file, String what, Corruption corruption) throws IOException {
+        assertReported(false, file, what, corruption);
+    }
+
+    private void assertNoted(String file, String what, Corruption corruption) throws IOException {
+        assertReported(true, file, what, corruption);
+    }
+
+    private void assertReported(boolean isNote, String file, String what, Corruption corruption) throws IOException {
         Path copy = root.resolve("corrupt");
         copy(data, copy);
         Path corrupt = copy.resolve(file);
         corruption.to(corrupt);
         CommandRun run = verify(copy);
-        assertEquals(1, run.exitCode(), what + "\n" + run.describe());
+        String start = (isNote ? "note: " : "") + "file=" + corrupt;
+        assertEquals(isNote ? 0 : 1, run.exitCode(), what + "\n" + run.describe());
         assertTrue(
-                run.outLines().stream().anyMatch(line -> line.startsWith("file=" + corrupt) && line.contains(what)),
+                run.outLines().stream().anyMatch(line -> line.startsWith(start) && line.contains(what)),
                 what + "\n" + run.describe());
-        assertTrue(run.err().startsWith("tidemark log verify: verification failed: findings="), run.describe());
+        assertEquals(
+                !isNote, run.err().startsWith("tidemark log verify: verification failed: findings="), run.describe());
         assertTrue(run.outLines().stream().allMatch(line -> line.contains("; ") && line.contains(" position=")));
         deleteAll(copy);
     }
@@ -348,8 +358,8 @@ class LogVerifyCommandTest {
         Files.delete(data.resolve("tidemark.clean-stop"));
         assertSilent(data);
         seal(data.resolve("tidemark.recovery-points"), "0\n1\norders 0 50\n");
-        assertFound(segment(-1, ".log"), "torn tail: ", cutBy(5));
-        assertFound(segment(-1, ".log"), "the next start truncates it", cutBy(5));
+        assertNoted(segment(-1, ".log"), "torn tail: ", cutBy(5));
+        assertNoted(segment(-1, ".log"), "the next start ends the log at offset 119", cutBy(5));
         assertFound(segment(0, ".log"), "fetch the log again", flip(100));
     }
 
@@ -367,48 +377,48 @@ class LogVerifyCommandTest {
     @Test
     void shouldFindWrongEpochs() throws IOException {
         assertFound(segment(2, ".log"), "leader epochs decrease", inSecondBatch(12, new byte[4]));
-        assertFound("orders-0/leader-epoch-checkpoint", "epoch start offset mismatch", replace("1 50", "1 51"));
-        assertFound(
+        assertNoted("orders-0/leader-epoch-checkpoint", "epoch start offset mismatch", replace("1 50", "1 51"));
+        assertNoted(
                 "orders-0/leader-epoch-checkpoint",
                 "an epoch of the batches has no entry",
                 file -> Files.writeString(file, "0\n2\n0 0\n2 100\n"));
-        assertFound(
+        assertNoted(
                 "orders-0/leader-epoch-checkpoint",
                 "no batch has the epoch",
                 file -> Files.writeString(file, "0\n4\n0 0\n1 50\n2 100\n3 110\n"));
-        assertFound("orders-0/leader-epoch-checkpoint", "epochs are not increasing", replace("1 50", "3 50"));
-        assertFound("orders-0/leader-epoch-checkpoint", "cannot be read", replace("3\n", "4\n"));
-        assertFound("orders-0/leader-epoch-checkpoint", "is missing", Files::delete);
+        assertNoted("orders-0/leader-epoch-checkpoint", "epochs are not increasing", replace("1 50", "3 50"));
+        assertNoted("orders-0/leader-epoch-checkpoint", "cannot be read", replace("3\n", "4\n"));
+        assertNoted("orders-0/leader-epoch-checkpoint", "is missing", Files::delete);
     }
 
     @Test
     void shouldFindWrongIndexes() throws IOException {
-        assertFound(segment(1, ".index"), "no batch ends with the offset of the entry", change(3, 0));
-        assertFound(segment(1, ".index"), "no batch starts at the entry's position", flip(7));
-        assertFound(segment(1, ".index"), "index ends within an entry", cutBy(3));
-        assertFound(segment(1, ".index"), "are not increasing", file -> {
+        assertNoted(segment(1, ".index"), "no batch ends with the offset of the entry", change(3, 0));
+        assertNoted(segment(1, ".index"), "no batch starts at the entry's position", flip(7));
+        assertNoted(segment(1, ".index"), "index ends within an entry", cutBy(3));
+        assertNoted(segment(1, ".index"), "are not increasing", file -> {
             byte[] content = Files.readAllBytes(file);
             Files.write(file, Arrays.copyOf(content, content.length + 8));
         });
-        assertFound(segment(1, ".index"), "entry points past the last batch", file -> {
+        assertNoted(segment(1, ".index"), "entry points past the last batch", file -> {
             byte[] content = Files.readAllBytes(file);
             byte[] more = Arrays.copyOf(content, content.length + 8);
             ByteBuffer.wrap(more).putInt(content.length, 5000).putInt(content.length + 4, 1 << 20);
             Files.write(file, more);
         });
-        assertFound(segment(1, ".index"), "is missing", Files::delete);
+        assertNoted(segment(1, ".index"), "is missing", Files::delete);
     }
 
     @Test
     void shouldFindFilesThatDoNotBelong() throws IOException {
-        assertFound("orders-0/00000000000000000000.log.deleted", "left-over", Files::createFile);
-        assertFound("orders-0/leader-epoch-checkpoint.tmp", "left-over", Files::createFile);
-        assertFound("orders-0/00000000000000000777.index", "index without a segment", Files::createFile);
-        assertFound("orders-0/notes.txt", "foreign file", Files::createFile);
-        assertFound("orders-0/folder", "foreign directory", Files::createDirectory);
-        assertFound("notes.txt", "foreign file", Files::createFile);
-        assertFound("some directory", "foreign directory", Files::createDirectory);
-        assertFound("meta.properties.tmp", "left-over", Files::createFile);
+        assertNoted("orders-0/00000000000000000000.log.deleted", "left-over", Files::createFile);
+        assertNoted("orders-0/leader-epoch-checkpoint.tmp", "left-over", Files::createFile);
+        assertNoted("orders-0/00000000000000000777.index", "index without a segment", Files::createFile);
+        assertNoted("orders-0/notes.txt", "foreign file", Files::createFile);
+        assertNoted("orders-0/folder", "foreign directory", Files::createDirectory);
+        assertNoted("notes.txt", "foreign file", Files::createFile);
+        assertNoted("some directory", "foreign directory", Files::createDirectory);
+        assertNoted("meta.properties.tmp", "left-over", Files::createFile);
     }
 
     @Test
@@ -417,18 +427,18 @@ class LogVerifyCommandTest {
                 "orders-0",
                 "flushed records are missing",
                 beside("tidemark.recovery-points", state("orders 0 120", "orders 0 121")));
-        assertFound("tidemark.recovery-points", "checkpoint is corrupt", replace("orders 0 120", "orders 0 9"));
+        assertNoted("tidemark.recovery-points", "checkpoint is corrupt", replace("orders 0 120", "orders 0 9"));
         assertFound(
                 "orders-0",
                 "expectedEnd=121",
                 beside("replication-offset-checkpoint", replace("orders 0 100", "orders 0 121")));
-        assertFound("replication-offset-checkpoint", "checkpoint is corrupt", replace("orders 0", "orders x"));
-        assertFound(
+        assertNoted("replication-offset-checkpoint", "checkpoint is corrupt", replace("orders 0", "orders x"));
+        assertNoted(
                 "replication-offset-checkpoint",
                 "position=4: checkpoint is corrupt: invalid checkpoint entry: field=offset",
                 replace("orders 1 1", "orders 1 -1"));
-        assertFound("replication-offset-checkpoint", "field=entries", replace("3\n", "4\n"));
-        assertFound("replication-offset-checkpoint", "field=version", replace("0\n3", "1\n3"));
+        assertNoted("replication-offset-checkpoint", "field=entries", replace("3\n", "4\n"));
+        assertNoted("replication-offset-checkpoint", "field=version", replace("0\n3", "1\n3"));
     }
 
     @Test
@@ -487,21 +497,44 @@ class LogVerifyCommandTest {
     }
 
     @Test
+    void shouldFindLostSettingsOfAStandaloneLog(@TempDir Path standalone) throws IOException {
+        Path settings = standalone.resolve("log-0/tidemark.settings");
+        Log.openShared(standalone, LogConfig.builder().retentionBytes(1 << 20).build())
+                .close();
+        byte[] older = Files.readAllBytes(settings);
+        try (Log log = Log.openShared(
+                standalone, LogConfig.builder().retentionBytes(1 << 30).build())) {
+            log.append(new byte[1]);
+            log.deleteRecordsBefore(log.append(new byte[1]));
+        }
+        data = standalone;
+        assertFound("log-0/tidemark.settings", "missing or an older copy", Files::delete);
+        assertFound("log-0/tidemark.settings", "missing or an older copy", file -> Files.write(file, older));
+        assertNoted("log-0/partition.metadata", "is missing", Files::delete);
+        assertNoted("meta.properties", "is missing", Files::delete);
+    }
+
+    @Test
     void shouldFindWrongLogStarts() throws IOException {
         deleteRecords();
-        assertFound(
+        assertFound("orders-0", "the log start is lost", beside("tidemark.log-starts", Files::delete));
+        assertFound("tidemark.log-starts", "restore it", file -> {
+            flip(3).to(file);
+            Files.delete(file.resolveSibling("log-start-offset-checkpoint"));
+        });
+        assertNoted(
                 "tidemark.log-starts",
                 "position=15: checkpoint is corrupt: checksum mismatch: field=crc32c",
                 replace("orders 0 7", "orders 0 8"));
-        assertFound("tidemark.log-starts", "field=crc32c", replace("crc32c", "crc"));
+        assertNoted("tidemark.log-starts", "field=crc32c", replace("crc32c", "crc"));
         assertFound("orders-0", "logStartOffset=121", beside("tidemark.log-starts", state("0 7", "0 121")));
-        assertFound("log-start-offset-checkpoint", "field=partition", replace("orders 0", "orders x"));
+        assertNoted("log-start-offset-checkpoint", "field=partition", replace("orders 0", "orders x"));
     }
 
     // Kafka's checkpoint is authoritative if Tidemark has never used the directory.
     @Test
     void shouldFindAWrongLogStartOfKafka() throws IOException {
-        assertFound("orders-0", "logStartOffset=121", file -> {
+        assertNoted("orders-0", "logStartOffset=121", file -> {
             Files.delete(file.resolveSibling("tidemark.properties"));
             Files.writeString(file.resolveSibling("log-start-offset-checkpoint"), "0\n1\norders 0 121\n");
         });
@@ -510,34 +543,34 @@ class LogVerifyCommandTest {
     // The summary validates the time index, so each field is compared with the batches.
     @Test
     void shouldFindWrongSummaries() throws IOException {
-        assertFound(segment(1, ".summary"), "the wrong size", cutBy(1));
-        assertFound(segment(1, ".summary"), "position=36: summary checksum mismatch: field=crc", flip(20));
-        assertFound(segment(1, ".summary"), "position=0: summary has an unknown version: field=version", summary(3, 2));
-        assertFound(
+        assertNoted(segment(1, ".summary"), "the wrong size", cutBy(1));
+        assertNoted(segment(1, ".summary"), "position=36: summary checksum mismatch: field=crc", flip(20));
+        assertNoted(segment(1, ".summary"), "position=0: summary has an unknown version: field=version", summary(3, 2));
+        assertNoted(
                 segment(1, ".summary"),
                 "position=4: summary does not match the segment: field=sizeBytes",
                 summary(7, 1));
-        assertFound(
+        assertNoted(
                 segment(1, ".summary"),
                 "position=8: summary does not match the segment: field=lastPosition",
                 summary(11, 1));
-        assertFound(
+        assertNoted(
                 segment(1, ".summary"),
                 "position=12: summary does not match the segment: field=lastCrc",
                 summary(15, 1));
-        assertFound(
+        assertNoted(
                 segment(1, ".summary"),
                 "position=16: summary does not match the segment: field=lastOffset",
                 summary(23, 0));
-        assertFound(
+        assertNoted(
                 segment(1, ".summary"),
                 "position=24: summary does not match the segment: field=maxTimestamp",
                 summary(31, 1));
-        assertFound(
+        assertNoted(
                 segment(1, ".summary"),
                 "position=32: summary does not match the segment: field=timeIndexCrc",
                 summary(35, 1));
-        assertFound("orders-0/00000000000000000777.summary", "summary without a segment", Files::createFile);
+        assertNoted("orders-0/00000000000000000777.summary", "summary without a segment", Files::createFile);
     }
 
     /** Changes one byte of a summary and recomputes its checksum. */
@@ -556,15 +589,15 @@ class LogVerifyCommandTest {
 
     @Test
     void shouldFindWrongTimeIndexes() throws IOException {
-        assertFound(segment(1, ".timeindex"), "time index ends within an entry", cutBy(3));
-        assertFound(segment(1, ".timeindex"), "the maximum timestamp has no entry", cutBy(12));
-        assertFound(segment(1, ".timeindex"), "entry timestamp does not match", flip(7));
-        assertFound(segment(1, ".timeindex"), "is missing", Files::delete);
+        assertNoted(segment(1, ".timeindex"), "time index ends within an entry", cutBy(3));
+        assertNoted(segment(1, ".timeindex"), "the maximum timestamp has no entry", cutBy(12));
+        assertNoted(segment(1, ".timeindex"), "entry timestamp does not match", flip(7));
+        assertNoted(segment(1, ".timeindex"), "is missing", Files::delete);
     }
 
     @Test
     void shouldFindWrongMarks() throws IOException {
-        assertFound(
+        assertNoted(
                 "orders-0/tidemark.failed", "a write or fsync of the log failed, yet it was closed", Files::createFile);
         assertFound(
                 "orders-0", "missing-files marker is corrupt", beside("orders-0/tidemark.missing", Files::createFile));
@@ -589,7 +622,7 @@ class LogVerifyCommandTest {
     // The recovery point reveals a missing last segment, and the log start offset a missing first one.
     @Test
     void shouldFindMissingSegments() throws IOException {
-        assertFound("users-0", "holds no segment", file -> Files.delete(file.resolve("00000000000000000000.log")));
+        assertNoted("users-0", "holds no segment", file -> Files.delete(file.resolve("00000000000000000000.log")));
         assertFound("users-0", "a log directory is missing", LogVerifyCommandTest::deleteUnchecked);
         deleteRecords();
         Files.delete(data.resolve("tidemark.clean-stop"));
@@ -656,7 +689,7 @@ class LogVerifyCommandTest {
         assertFound("meta.properties", "unsupported file version", replace("version=1", "version=7"));
         assertFound("meta.properties", "must be set together", replace("cluster.id=", "cluster="));
         assertFound("tidemark.properties", "is corrupt", replace("incarnation=3", "incarnation=4"));
-        assertFound("tidemark.clean-stop", "clean shutdown marker is corrupt", flip(3));
+        assertNoted("tidemark.clean-stop", "clean shutdown marker is corrupt", flip(3));
 
         assertFound("orders-1/partition.metadata", "contains no topic id", replace("topic_id", "topic"));
         assertFound("orders-1/partition.metadata", "is missing", Files::delete);

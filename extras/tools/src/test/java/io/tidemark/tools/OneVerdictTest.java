@@ -112,9 +112,9 @@ class OneVerdictTest {
         CommandRun run = verify(data);
         boolean isWhole = isWhole(data);
         assertTrue(isWhole || run.exitCode() == 1, what);
-        // Reads do not check epochs or indexes, and an open cuts what follows the last batch.
+        // Reads do not check epochs.
         assertTrue(
-                !isWhole || run.outLines().stream().allMatch(line -> line.matches("(?i).*(epoch|torn tail).*")),
+                !isWhole || run.outLines().stream().allMatch(line -> line.matches("note: .*|.*leader epochs.*")),
                 what + run.describe());
         StringBuilder kept = new StringBuilder();
         for (Path file : filesIn(data, ".log", ".damaged")) {

@@ -68,7 +68,7 @@ class SnapshotCommandsTest {
         crc.update(bad.duplicate().position(6));
         Files.write(snapshot, bad.putInt(2, (int) crc.getValue()).array());
         CommandRun run = verify();
-        assertEquals(1, run.exitCode(), run.describe());
+        assertEquals(what.startsWith("position=10:") ? 1 : 0, run.exitCode(), run.describe());
         assertTrue(run.out().contains("file=" + snapshot) && run.out().contains(what), what + "\n" + run.describe());
         Files.write(snapshot, good.array());
     }
@@ -86,7 +86,7 @@ class SnapshotCommandsTest {
         Files.write(snapshot, new byte[30]);
         assertTrue(verify().out().contains("snapshot has an unknown version"), verify().describe());
         Files.move(snapshot, snapshot.resolveSibling("00000000000000000099.snapshot"));
-        assertEquals(1, verify().exitCode());
+        assertTrue(verify().out().startsWith("note: "), verify().describe());
     }
 
     @Test

@@ -38,7 +38,7 @@ public record FileIdentity(long directoryInode, long boundsInode, long idInode, 
     }
 
     /** Returns the bounds file's {@link Bound#INODES}. */
-    long inodes() {
+    public long inodes() {
         return (idInode * FACTOR + boundsInode) & Long.MAX_VALUE;
     }
 

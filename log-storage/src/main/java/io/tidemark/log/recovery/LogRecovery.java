@@ -87,6 +87,11 @@ public final class LogRecovery {
         }
     }
 
+    /** Returns the end of the last batch that the open will keep, after {@link #check}. */
+    public long endOffset() {
+        return endOffset;
+    }
+
     /** Counts the flushed offsets behind the end, which a crash cannot explain. */
     public long lostOffsets() {
         // An empty last segment shows that the log had reached its base offset.

@@ -6,18 +6,24 @@ import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
+import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.checkpoint.SealedOffsets;
+import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
+import io.tidemark.log.recovery.LogRecovery;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -33,15 +39,27 @@ public final class StoreVerdict {
      *
      * @param isClean whether it was closed, so that all derived files and no left-over files must exist
      * @param flushedOffset a crash cannot have torn the records below this
+     * @param keptEnd the open keeps the records below this; -1 if it rejects the log or cannot be asked
      * @param endOffsetMin an end that the log had reached and that no open checks, such as a high watermark
      */
-    public record LogState(boolean isClean, long flushedOffset, long logStart, long endOffsetMin) {
+    public record LogState(boolean isClean, long flushedOffset, long keptEnd, long logStart, long endOffsetMin) {
         /** For a log whose small files cannot be read. */
-        static final LogState UNKNOWN = new LogState(false, 0, 0, 0);
+        static final LogState UNKNOWN = new LogState(false, 0, -1, 0, 0);
+
+        /** For a log that nothing describes. */
+        public static final LogState CLOSED = new LogState(true, 0, -1, 0, 0);
+
+        public LogState asClean() {
+            return new LogState(true, flushedOffset, keptEnd, logStart, endOffsetMin);
+        }
+
+        public boolean opens() {
+            return keptEnd >= 0;
+        }
 
         /** Whether corruption at this offset may be a torn write from a crash. */
         public boolean mayBeTornAt(long offset) {
-            return !isClean && offset >= flushedOffset;
+            return !isClean && offset >= Math.max(flushedOffset, keptEnd);
         }
     }
 
@@ -110,7 +128,9 @@ public final class StoreVerdict {
         final boolean isClean =
                 bounds.isTied() ? bounds.get(Bound.CLOSED_BYTES) > 0 && hasIndexes(bounds) : wasCleanlyStopped();
         final long flushed = bounds.get(Bound.FLUSHED_OFFSET);
-        return new LogState(isClean, flushed, bounds.get(Bound.LOG_START), flushed);
+        final PositionsFile positions = new PositionsFile(fileSystem, path);
+        attempt(positions.path(), positions::read);
+        return new LogState(isClean, flushed, -1, bounds.get(Bound.LOG_START), flushed);
     }
 
     /** A backup has no home, and no indexes either. */
@@ -124,9 +144,10 @@ public final class StoreVerdict {
         final ClosedLog log = ClosedLog.in(metadata, partition);
         log.removeStaleFiles(OnCorruption.FAIL, new Findings());
         final LogEvidence evidence = log.evidence();
-        attempt(path, () -> {
-            log.check(evidence, new DeferredFileCleanup()).requireFlushedEnd();
-            return true;
+        final Long keptEnd = attempt(path, () -> {
+            final LogRecovery recovery = log.check(evidence, new DeferredFileCleanup());
+            recovery.requireFlushedEnd();
+            return recovery.endOffset();
         });
         final boolean isStartKnown = evidence.isLiveCopy() || (evidence.logStart() > 0 && !evidence.isStartRecorded());
         if (isStartKnown && Math.min(log.firstBase(), evidence.flushedOffset()) > evidence.logStart()) {
@@ -134,13 +155,47 @@ public final class StoreVerdict {
         }
         if (log instanceof ClosedStandaloneLog standalone) {
             attempt(metadata.directories().positionsOf(partition).path(), standalone.positions()::read);
+            checkSettings(log.origin, path);
+        }
+        final long recordedStart = recordedStart(log);
+        if (recordedStart > Math.max(evidence.logStart(), log.firstBase())) {
+            rejections.accept(
+                    path,
+                    "the log start is lost, so deleted records are visible again: logStartOffset="
+                            + evidence.logStart() + ", before=" + recordedStart + "; restore "
+                            + LogFile.LOG_STARTS.text() + ", or delete the records again");
         }
 
         return new LogState(
                 evidence.lastStop() == LastStop.CLEAN && hasIndexes(log.origin.bounds()),
                 evidence.flushedOffset(),
+                keptEnd == null ? -1 : keptEnd,
                 evidence.logStart(),
                 log.origin.isForeign() ? 0 : metadata.offsets().highWatermark(partition));
+    }
+
+    /** Returns the log start that a second file has recorded. Kafka's copy counts only without its original. */
+    private long recordedStart(ClosedLog log) throws IOException {
+        final SealedOffsets starts = SealedOffsets.logStarts(fileSystem, log.store.directory());
+        if (log.origin.bounds().wasFound() || !wasCleanlyStopped() || fileSystem.exists(starts.path())) {
+            return log.origin.bounds().get(Bound.LOG_START);
+        }
+        final Map<TopicPartition, Long> copy = starts.readKafkaFile();
+        return copy == null ? 0 : copy.getOrDefault(log.partition, 0L);
+    }
+
+    /** The settings of a live copy may be older than its bounds file. */
+    private void checkSettings(LogOrigin origin, Path path) throws IOException {
+        final Map<String, String> settings = SettingsFile.read(fileSystem, path);
+        final long generation = origin.bounds().get(Bound.SETTINGS_GENERATION);
+        if (settings == null
+                ? generation > 0 || fileSystem.exists(LogFile.SETTINGS.in(path))
+                : SettingsFile.takeGeneration(settings) < generation && !origin.isLive()) {
+            rejections.accept(
+                    LogFile.SETTINGS.in(path),
+                    "the stored settings are corrupt, missing or an older copy; restore the file, or open the log once"
+                            + " with its cleanup policy and retention");
+        }
     }
 
     /** Returns null if the step rejects the file. */

@@ -19,7 +19,9 @@ import picocli.CommandLine.Parameters;
             "Accepts a data directory, standalone log or partition directory that is not in use. "
                     + "Checks every batch and record, offset and epoch order, indexes, checkpoints, ids and "
                     + "leftover files. Changes nothing.",
-            "Prints a line per finding: file, position, problem and remedy. Prints nothing if there " + "are none."
+            "Prints a line per finding: file, position, problem and remedy. Exits with 1 if an open, a read or a "
+                    + "position would fail, or if flushed records, settings or log starts are lost. Any other "
+                    + "finding starts with 'note:', such as a torn tail after a power failure."
         })
 final class LogVerifyCommand extends Subcommand implements Callable<Integer> {
     private long count;
@@ -37,7 +39,7 @@ final class LogVerifyCommand extends Subcommand implements Callable<Integer> {
         count = 0;
         new DirectoryCheck(
                         finding -> {
-                            count++;
+                            count += finding.isNote() ? 0 : 1;
                             out().println(LogText.escapeWhole(finding.toLine()));
                         },
                         allowGaps,
@@ -46,7 +48,7 @@ final class LogVerifyCommand extends Subcommand implements Callable<Integer> {
                 .run(path);
         if (count > 0) {
             throw new CommandFailure("verification failed: findings=" + count + ", directory=" + path
-                    + "; each line above says what to do");
+                    + "; each line above that is no note says what to do");
         }
         return 0;
     }

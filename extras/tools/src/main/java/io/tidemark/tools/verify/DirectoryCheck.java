@@ -75,8 +75,7 @@ public final class DirectoryCheck {
             // Nothing describes a replica or a log of Kafka outside its data directory, so it counts as closed.
             boolean isAlone = !Files.exists(LogFile.META.in(parent)) && !Files.exists(LogFile.BOUNDS.in(directory));
             checkPartition(
-                    directory,
-                    isAlone ? new LogState(true, 0, 0, 0) : verdictOf(parent).checkLog(directory));
+                    directory, isAlone ? LogState.CLOSED : verdictOf(parent).checkLog(directory));
         } else {
             throw new NoSuchFileException(
                     path.toString(), null, "neither a data directory nor a partition directory; specify one of them");
@@ -123,8 +122,7 @@ public final class DirectoryCheck {
 
     private PartitionCheck checkPartition(Path directory, LogState state) throws IOException {
         // An open ignores Kafka's marker, but it shows that the indexes are complete.
-        boolean isClean = state.isClean() || Files.exists(directory.resolveSibling(".kafka_cleanshutdown"));
-        LogState stop = new LogState(isClean, state.flushedOffset(), state.logStart(), state.endOffsetMin());
+        LogState stop = Files.exists(directory.resolveSibling(".kafka_cleanshutdown")) ? state.asClean() : state;
         PartitionCheck check = new PartitionCheck(directory, stop, gapsAllowed, records, findings);
         check.run(staleFiles.apply(directory));
         return check;
@@ -132,12 +130,7 @@ public final class DirectoryCheck {
 
     private void checkDataDirectory(Path directory) throws IOException {
         StoreVerdict verdict = verdictOf(directory);
-        if (!Files.exists(LogFile.META.in(directory))) {
-            report(
-                    LogFile.META.in(directory),
-                    "the directory's identity file is missing",
-                    "restore it, or the next open gives the directory a new id");
-        }
+        boolean needsId = false;
         FileCheck files = new FileCheck(verdict.wasCleanlyStopped(), findings);
         Map<String, String> topicIds = new HashMap<>();
         for (Path entry : PartitionCheck.entriesOf(directory)) {
@@ -145,9 +138,18 @@ public final class DirectoryCheck {
             if (Files.isDirectory(entry) && PARTITION.matcher(name).matches()) {
                 PartitionCheck check = checkPartition(entry, verdict.checkLog(entry));
                 checkTopicId(entry, name, check.topicId(), topicIds);
+                needsId |= check.needsIds();
             } else {
                 files.inDataDirectory(entry);
             }
+        }
+        if (!Files.exists(LogFile.META.in(directory))) {
+            findings.accept(new Finding(
+                    LogFile.META.in(directory),
+                    0,
+                    "the directory's identity file is missing",
+                    "restore it, or the next open gives the directory a new id",
+                    !needsId));
         }
         verdict.checkMissingLogs();
     }

@@ -42,7 +42,7 @@ final class EpochCheck {
     }
 
     private void report(long position, String what) {
-        findings.accept(new Finding(file, position, what, Finding.REBUILD));
+        findings.accept(Finding.note(file, position, what, Finding.REBUILD));
     }
 
     /**

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
-/** Finds the files that do not belong in a directory, and corrupt small files, even if an open does without them. */
+/** Finds the files that do not belong in a directory, and corrupt small files. What an open does without is a note. */
 record FileCheck(boolean isClean, Consumer<Finding> findings) {
     private static final Pattern OF_OTHERS = Pattern.compile(
             "\\.kafka_cleanshutdown|bootstrap\\.checkpoint|cleaner-offset-checkpoint|lost\\+found|.*\\.damaged");
@@ -55,23 +56,24 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
         switch (file) {
             case KAFKA_RECOVERY_POINTS, KAFKA_LOG_STARTS, HIGH_WATERMARKS -> checkOffsets(entry);
             case RECOVERY_POINTS, METADATA_CHECKPOINT, DELETED_TOPICS, TRUNCATIONS ->
-                checkSealed(entry, "checkpoint", HINT);
-            case LOG_STARTS -> checkSealed(entry, "checkpoint", "restore it, or deleted records may reappear");
-            case CLEAN_STOP -> checkSealed(entry, "clean shutdown marker", "the next start recovers all logs");
+                noteSealed(entry, "checkpoint", HINT);
+            case LOG_STARTS -> checkLogStarts(entry);
+            case CLEAN_STOP -> noteSealed(entry, "clean shutdown marker", "the next start recovers all logs");
             case RETENTION -> checkSealed(entry, "retention file", "restore it, or set the broker's retention");
-            case REPLICA -> checkSealed(entry, "replica metadata", "the next start rewrites it");
+            case REPLICA -> noteSealed(entry, "replica metadata", "the next start rewrites it");
             case EVICTED, DEFAULTS ->
-                checkSealed(entry, "eviction file", "the broker counts all deleted records as evicted");
+                noteSealed(entry, "eviction file", "the broker counts all deleted records as evicted");
             case CLEANER ->
-                checkSealed(entry, "compaction checkpoint", "the next compaction starts over and rewrites it");
+                noteSealed(entry, "compaction checkpoint", "the next compaction starts over and rewrites it");
             case READERS ->
-                checkSealed(
+                noteSealed(
                         entry, "readers file", "delete it; a reader may then report tombstones that it did not need");
             case SETTINGS ->
                 checkSealed(entry, "settings file", "nothing is deleted until an open sets the policy and retention");
             case REMOTE ->
                 checkSealed(entry, "archive checkpoint", "the next open rewrites it, and needs the archive for that");
-            case POSITIONS, LOG_POSITIONS -> checkSealed(entry, "positions file", "restore it, or salvage the log");
+            // The verdict of the open reads the file in a log's directory, unless it is a copy that is never fsynced.
+            case POSITIONS -> checkSealed(entry, "positions file", "restore it, or salvage the log");
             case MERGE -> checkSealed(entry, "merge marker", Finding.FETCH);
             case RESTORING ->
                 report(
@@ -79,7 +81,7 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
                         "the restore or backup that writes this log has not finished",
                         "run 'tidemark remote restore' again, or 'tidemark log backup'");
             case FAILED ->
-                report(
+                note(
                         entry,
                         "a write or fsync of the log failed" + (isClean ? ", yet it was closed" : ""),
                         "check the disk; the next start rewrites data that may not be durable");
@@ -87,7 +89,23 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
         }
     }
 
+    private void checkLogStarts(Path file) throws IOException {
+        if (problemOfOffsets(LogFile.KAFKA_LOG_STARTS.in(file.resolveSibling(""))) == null) {
+            noteSealed(file, "checkpoint", "the next start rebuilds it from its copy");
+        } else {
+            checkSealed(file, "checkpoint", "restore it, or deleted records may reappear");
+        }
+    }
+
     private void checkSealed(Path file, String what, String advice) throws IOException {
+        checkSealed(file, what, advice, false);
+    }
+
+    private void noteSealed(Path file, String what, String advice) throws IOException {
+        checkSealed(file, what, advice, true);
+    }
+
+    private void checkSealed(Path file, String what, String advice, boolean isNote) throws IOException {
         try {
             String text = SmallFiles.read(file);
             if (text != null
@@ -97,31 +115,46 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
                 report(file, what + " has an unsupported version", "verify it with the release that wrote it");
             }
         } catch (InvalidLogException corrupt) {
-            findings.accept(new Finding(file, corrupt.position(), what + " is corrupt: " + corrupt.what(), advice));
+            // A power failure can tear this file, which is not always fsynced.
+            String state = LogFile.REPLICA.matches(String.valueOf(file.getFileName())) ? "incomplete" : "corrupt";
+            findings.accept(new Finding(
+                    file, corrupt.position(), what + " is " + state + ": " + corrupt.what(), advice, isNote));
         }
     }
 
     private void checkOffsets(Path file) throws IOException {
+        InvalidLogException corrupt = problemOfOffsets(file);
+        if (corrupt != null) {
+            findings.accept(Finding.note(file, corrupt.position(), "checkpoint is corrupt: " + corrupt.what(), HINT));
+        }
+    }
+
+    private static @Nullable InvalidLogException problemOfOffsets(Path file) throws IOException {
         try {
             SmallFiles.entries(
                     file, Objects.toString(SmallFiles.read(file), ""), List.of("topic", "partition", "offset"));
+            return null;
         } catch (InvalidLogException corrupt) {
-            findings.accept(new Finding(file, corrupt.position(), "checkpoint is corrupt: " + corrupt.what(), HINT));
+            return corrupt;
         }
     }
 
     /** Left-over files are expected only after a crash; the next start deletes them. */
     private void checkLeftOver(Path file, String what) {
         if (isClean) {
-            report(file, what, "it is safe to delete; recovery after an unclean shutdown also removes it");
+            note(file, what, "it is safe to delete; recovery after an unclean shutdown also removes it");
         }
     }
 
     private void reportForeign(Path entry, String place) {
-        report(
+        note(
                 entry,
                 "foreign " + (Files.isDirectory(entry) ? "directory" : "file") + " in " + place,
                 "move it elsewhere");
+    }
+
+    private void note(Path file, String what, String advice) {
+        findings.accept(Finding.note(file, 0, what, advice));
     }
 
     private void report(Path file, String what, String advice) {

@@ -8,8 +8,9 @@ import java.nio.file.Path;
  * @param position the byte position, or 0 if the problem concerns the whole file
  * @param what the description, with {@code name=value} details
  * @param advice the remedy
+ * @param isNote whether the log opens all the same, with its flushed records, positions, settings and start
  */
-public record Finding(Path file, long position, String what, String advice) {
+public record Finding(Path file, long position, String what, String advice, boolean isNote) {
     /** Advice for corrupt batches. */
     static final String FETCH =
             "restore the file, let a broker fetch the log again, or run 'tidemark log salvage' on the only copy";
@@ -23,7 +24,15 @@ public record Finding(Path file, long position, String what, String advice) {
             "records are missing: restore the files, let a broker fetch the log again, or run 'tidemark log salvage'"
                     + " on the only copy";
 
+    public Finding(Path file, long position, String what, String advice) {
+        this(file, position, what, advice, false);
+    }
+
+    static Finding note(Path file, long position, String what, String advice) {
+        return new Finding(file, position, what, advice, true);
+    }
+
     public String toLine() {
-        return "file=" + file + " position=" + position + ": " + what + "; " + advice;
+        return (isNote ? "note: " : "") + "file=" + file + " position=" + position + ": " + what + "; " + advice;
     }
 }

@@ -45,7 +45,7 @@ final class IndexCheck {
     }
 
     private void report(long position, String what) {
-        findings.accept(new Finding(file, position, what, Finding.REBUILD));
+        findings.accept(Finding.note(file, position, what, Finding.REBUILD));
     }
 
     private String describe(int entry) {

@@ -17,8 +17,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Checks a partition directory: its batches, its derived files, and any unexpected files. */
 final class PartitionCheck {
+    private static final String BUILT = "the next start builds it from the batches";
     private static final Pattern LIVE_SIZE = Pattern.compile("sizeBytes=(\\d{1,10})\\n");
     private static final Pattern TOPIC_ID = Pattern.compile("version: 0\\ntopic_id: ([A-Za-z0-9_-]{22})\\n?");
+
+    private static final Pattern LATER_VERSION = Pattern.compile("version: [1-9]");
 
     /** A check to run after the last batch of a segment. */
     @FunctionalInterface
@@ -41,6 +44,9 @@ final class PartitionCheck {
     private long endOffset;
     private int lastEpoch = Integer.MIN_VALUE;
     private boolean isWhole = true;
+    /** Whether the check has reached the place where the next open ends the log. */
+    private boolean isTorn;
+
     private @Nullable String topicId;
 
     PartitionCheck(
@@ -58,6 +64,28 @@ final class PartitionCheck {
         findings.accept(new Finding(file, position, what, advice));
     }
 
+    /** Reports a problem at the end offset. If a crash explains it, the batches behind it no longer count. */
+    private void reportAtEnd(Path file, long position, String what, String advice) {
+        if (!stop.mayBeTornAt(endOffset)) {
+            report(file, position, what, advice);
+        } else if (!isTorn) {
+            isTorn = true;
+            findings.accept(Finding.note(
+                    file,
+                    position,
+                    "torn tail: " + what,
+                    "these records were not flushed, and the next start ends the log at offset " + endOffset));
+        }
+    }
+
+    /** Whether a broker or an archive knows the log by its ids, and it has records to lose. */
+    boolean needsIds() {
+        if (Files.exists(LogFile.BOUNDS.in(directory))) {
+            return Files.exists(LogFile.REMOTE.in(directory));
+        }
+        return stop.isClean() || !stop.opens() || stop.flushedOffset() > 0;
+    }
+
     /** Checks all files but the stale ones of an earlier copy. */
     void run(Set<Path> staleFiles) throws IOException {
         stale = staleFiles;
@@ -69,7 +97,8 @@ final class PartitionCheck {
 
         List<Path> segments = PartitionReader.segmentsOf(directory, stale);
         if (segments.isEmpty()) {
-            report(directory, 0, "a log directory holds no segment", Finding.LOST);
+            String advice = stop.opens() ? "it has no flushed records, and the next start creates one" : Finding.LOST;
+            findings.accept(new Finding(directory, 0, "a log directory holds no segment", advice, stop.opens()));
             return;
         }
         if (stop.isClean()) {
@@ -79,7 +108,7 @@ final class PartitionCheck {
 
         long startOffset = baseOffset(segments.get(0));
         endOffset = startOffset;
-        for (int i = 0; i < segments.size(); i++) {
+        for (int i = 0; i < segments.size() && !isTorn; i++) {
             boolean isLast = i == segments.size() - 1;
             checkSegment(segments.get(i), isLast ? Long.MAX_VALUE : baseOffset(segments.get(i + 1)));
         }
@@ -92,15 +121,17 @@ final class PartitionCheck {
         checkEnds();
     }
 
-    /** An open accepts these, but each shows that records are gone. */
+    /** An open accepts these. Each shows that records are gone, which is a loss unless they were not flushed. */
     private void checkEnds() {
         if (Math.max(stop.logStart(), stop.endOffsetMin()) > endOffset) {
-            report(
+            boolean isNote = !stop.isClean() && stop.opens();
+            findings.accept(new Finding(
                     directory,
                     0,
                     "a checkpoint is beyond the end of the log: logStartOffset=" + stop.logStart() + ", expectedEnd="
                             + stop.endOffsetMin() + ", logEndOffset=" + endOffset,
-                    Finding.LOST);
+                    isNote ? "those records were deleted or not flushed, and the next start corrects it" : Finding.LOST,
+                    isNote));
         }
     }
 
@@ -124,35 +155,40 @@ final class PartitionCheck {
         Path file = LogFile.PARTITION_METADATA.in(directory);
         String text = SmallFiles.read(file);
         if (text == null) {
-            report(
-                    file,
-                    0,
-                    "the file with the topic id is missing",
-                    "restore it; a broker quarantines a directory without it, and a standalone log gets a new id");
+            reportTopicId(file, 0, "the file with the topic id is missing");
             return;
         }
         Matcher match = TOPIC_ID.matcher(text);
         if (match.matches()) {
             topicId = match.group(1);
+        } else if (LATER_VERSION.matcher(text).lookingAt()) {
+            report(file, 0, "the file has an unsupported version", "verify it with the release that wrote it");
         } else {
             boolean isVersion = text.startsWith("version: 0\n");
-            report(
+            reportTopicId(
                     file,
                     isVersion ? text.indexOf('\n') + 1 : 0,
-                    "the file contains no topic id: field=" + (isVersion ? "topic_id" : "version"),
-                    "restore it; a broker quarantines a directory without it, and a standalone log gets a new id");
+                    "the file contains no topic id: field=" + (isVersion ? "topic_id" : "version"));
         }
+    }
+
+    private void reportTopicId(Path file, long position, String what) {
+        String outcome = "a broker quarantines a directory without it, and a standalone log gets a new id";
+        findings.accept(new Finding(file, position, what, (needsIds() ? "restore it; " : "") + outcome, !needsIds()));
     }
 
     private void checkSegment(Path file, long nextBase) throws IOException {
         boolean isLast = nextBase == Long.MAX_VALUE;
         long base = baseOffset(file);
         if (base > endOffset && !gapsAllowed) {
-            report(
+            reportAtEnd(
                     file,
                     0,
                     "offsets are missing before the segment: from=" + endOffset + ", to=" + base,
                     Finding.LOST + " (or use --allow-gaps for a log that was copied from a compacted one)");
+        }
+        if (isTorn) {
+            return;
         }
         endOffset = Math.max(endOffset, base);
         List<Consumer<LoggedBatch>> checks = new ArrayList<>();
@@ -164,7 +200,7 @@ final class PartitionCheck {
                 checkZeroTail(file, isLast, reader);
             }
         } catch (InvalidLogException corrupt) {
-            String kind = stop.mayBeTornAt(endOffset) ? "torn tail: " : "corruption: ";
+            String kind = stop.mayBeTornAt(endOffset) ? "" : "corruption: ";
             reportCorrupt(corrupt, kind + "invalid batch header: " + corrupt.what() + ", offset=" + endOffset);
             return;
         }
@@ -182,6 +218,9 @@ final class PartitionCheck {
                 return;
             }
             checkOrder(file, base, nextBase, batch);
+            if (isTorn) {
+                return;
+            }
             if (batch.lastOffset() < nextBase) {
                 // Report a wrong offset once, not for every later batch.
                 endOffset = Math.max(endOffset, batch.lastOffset() + 1);
@@ -212,12 +251,7 @@ final class PartitionCheck {
 
     private void reportCorrupt(InvalidLogException corrupt, String what) {
         isWhole = false;
-        report(corrupt.file(), corrupt.position(), what, stop.mayBeTornAt(endOffset) ? tornAdvice() : Finding.FETCH);
-    }
-
-    private static String tornAdvice() {
-        return "the log was not closed and this is past its recovery point: the next start truncates"
-                + " it if it is torn, and rejects the log if it has an unsupported format";
+        reportAtEnd(corrupt.file(), corrupt.position(), what, Finding.FETCH);
     }
 
     private void checkOrder(Path file, long base, long nextBase, LoggedBatch batch) {
@@ -236,19 +270,20 @@ final class PartitionCheck {
                     + batch.leaderEpoch() + ", before=" + lastEpoch;
         }
         if (problem != null) {
-            report(file, batch.position(), problem, stop.mayBeTornAt(endOffset) ? tornAdvice() : Finding.FETCH);
+            reportAtEnd(file, batch.position(), problem, Finding.FETCH);
         }
     }
 
     private void checkZeroTail(Path file, boolean isLast, SegmentReader reader) {
         if (stop.isClean() || (!isLast && endOffset < stop.flushedOffset())) {
-            report(
+            findings.accept(new Finding(
                     file,
                     reader.position(),
                     "unused zeros after the last batch of a file that was closed: offset=" + endOffset,
                     isLast
                             ? "the log was not closed; the next start truncates them, Kafka's tools stop at them"
-                            : Finding.LOST);
+                            : Finding.LOST,
+                    isLast));
         }
     }
 
@@ -272,7 +307,7 @@ final class PartitionCheck {
             checks.add(check::onBatch);
             ends.add(check::finish);
         } else {
-            report(index, 0, "the offset index of a segment is missing", "the next start builds it from the batches");
+            findings.accept(Finding.note(index, 0, "the offset index of a segment is missing", BUILT));
         }
         Path timeIndex = Path.of(file.toString().replaceFirst("\\.log$", ".timeindex"));
         if (Files.exists(timeIndex)) {
@@ -280,7 +315,7 @@ final class PartitionCheck {
             checks.add(check::onBatch);
             ends.add(check::finish);
         } else {
-            report(timeIndex, 0, "the time index of a segment is missing", "the next start builds it from the batches");
+            findings.accept(Finding.note(timeIndex, 0, "the time index of a segment is missing", BUILT));
         }
         Path summary = Path.of(file.toString().replaceFirst("\\.log$", ".summary"));
         if (Files.exists(summary)) {

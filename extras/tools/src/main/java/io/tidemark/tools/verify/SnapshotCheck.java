@@ -44,7 +44,8 @@ final class SnapshotCheck {
             snapshots.put(offset, snapshot);
             for (SnapshotReader.Entry entry : snapshot.entries()) {
                 if (entry.lastOffset() >= offset) {
-                    report(file, entry.position(), "snapshot refers to a batch after its offset: " + entry.fields());
+                    reportEntry(
+                            file, entry.position(), "snapshot refers to a batch after its offset: " + entry.fields());
                 } else if (entry.lastOffset() >= 0 && !isCompacted) {
                     claims.computeIfAbsent(entry.lastOffset(), key -> new ArrayList<>())
                             .add(new Claim(file, entry));
@@ -56,6 +57,11 @@ final class SnapshotCheck {
     }
 
     private void report(Path file, long position, String what) {
+        findings.accept(Finding.note(file, position, what, ADVICE));
+    }
+
+    /** An open would trust this entry, and reject or repeat the producer's records. */
+    private void reportEntry(Path file, long position, String what) {
         findings.accept(new Finding(file, position, what, ADVICE));
     }
 
@@ -69,7 +75,7 @@ final class SnapshotCheck {
                         || entry.epoch() != batch.producerEpoch()
                         || entry.lastSequence() != lastSequence
                         || entry.offsetDelta() != batch.lastOffsetDelta()) {
-                    report(
+                    reportEntry(
                             claim.file(),
                             entry.position(),
                             "snapshot does not match the batch: " + entry.fields() + ", batch: producerId="
@@ -90,7 +96,7 @@ final class SnapshotCheck {
         claims.values()
                 .forEach(matching -> matching.forEach(claim -> {
                     if (claim.entry().lastOffset() >= startOffset) {
-                        report(
+                        reportEntry(
                                 claim.file(),
                                 claim.entry().position(),
                                 "snapshot refers to a batch that is not in the log: "

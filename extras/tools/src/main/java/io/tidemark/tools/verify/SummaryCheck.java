@@ -68,7 +68,7 @@ final class SummaryCheck {
     }
 
     private void report(long at, String what) {
-        findings.accept(new Finding(file, at, what, ADVICE));
+        findings.accept(Finding.note(file, at, what, ADVICE));
     }
 
     void onBatch(LoggedBatch batch) {

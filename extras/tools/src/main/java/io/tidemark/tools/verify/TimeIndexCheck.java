@@ -55,7 +55,7 @@ final class TimeIndexCheck {
     }
 
     private void report(long position, String what) {
-        findings.accept(new Finding(file, position, what, Finding.REBUILD));
+        findings.accept(Finding.note(file, position, what, Finding.REBUILD));
     }
 
     void onBatch(LoggedBatch batch) {
