@@ -98,6 +98,12 @@ install_test_programs() {
     install_minio
     find_newer_jdk
   fi
+  # FullVolumeTest mounts these file systems, which needs root.
+  if $long && [ -w /dev/loop-control ]; then
+    want mkfs.ext4 e2fsprogs
+    want mkfs.xfs xfsprogs
+    want mkfs.btrfs btrfs-progs
+  fi
 }
 
 install_windows_programs() {

@@ -6,7 +6,7 @@ package io.tidemark.log;
  * be retried once they are available.
  *
  * <p>A write that fails although its file can still be opened for writing counts as a full disk, also on btrfs, ZFS and
- * bcachefs. The log then deletes files in {@code tidemark.reserve} to write its metadata. These have at most 64 KiB
+ * bcachefs. The log then uses the files in {@code tidemark.reserve} to write its metadata. These have at most 512 KiB
  * together, so a larger file of reader positions needs free space on the disk.
  *
  * <p>An append also throws this at a limit on file size, address space or mappings, which the message names. At such a

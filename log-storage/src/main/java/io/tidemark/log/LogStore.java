@@ -279,7 +279,8 @@ public final class LogStore implements AutoCloseable {
     private Log openStandalone(TopicPartition tp, LogConfig config, LogUse use) {
         final Log log = handleOf(load(tp, null, config, use, () -> Long.MAX_VALUE));
         try {
-            reserve.files().keep(log.sizeBytes());
+            // Named logs share the files, so that even small ones can afford all of them.
+            reserve.files().keep(use == LogUse.NAMED ? Long.MAX_VALUE : log.sizeBytes(), reserve.diskBytes());
             log.openPositions();
             if (use.isShared()) {
                 cycles.runInBackground();

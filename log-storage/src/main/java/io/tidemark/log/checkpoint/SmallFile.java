@@ -28,7 +28,7 @@ public final class SmallFile {
     private SmallFile() {}
 
     /**
-     * Replaces a file atomically and durably: truncate and write a temporary file, fsync, rename, fsync the directory.
+     * Replaces a file atomically and durably: write and truncate a temporary file, fsync, rename, fsync the directory.
      */
     public static void replace(FileSystem fileSystem, Path path, String content) throws IOException {
         prepare(fileSystem, path, content);
@@ -37,21 +37,22 @@ public final class SmallFile {
 
     /** The first half of {@link #replace}, which needs disk space and leaves the file unchanged. */
     static void prepare(FileSystem fileSystem, Path path, String content) throws IOException {
-        StoreFileSystem.writeMetadata(fileSystem, () -> write(fileSystem, temporaryOf(path), content, true));
+        final Path temporary = temporaryOf(path);
+        final byte[] bytes = content.getBytes(StandardCharsets.UTF_8);
+        StoreFileSystem.writeMetadata(fileSystem, temporary, () -> {
+            try (FileHandle file = fileSystem.open(temporary, OpenMode.CREATE)) {
+                file.write(ByteBuffer.wrap(bytes), 0);
+                file.truncate(bytes.length);
+                file.force();
+            }
+        });
     }
 
     /** Creates or overwrites a file in place and without an fsync, so a crash may leave any part of it. */
     public static void overwrite(FileSystem fileSystem, Path path, String content) throws IOException {
-        write(fileSystem, path, content, false);
-    }
-
-    private static void write(FileSystem fileSystem, Path path, String content, boolean isForced) throws IOException {
         try (FileHandle file = fileSystem.open(path, OpenMode.CREATE)) {
             file.truncate(0);
             file.write(ByteBuffer.wrap(content.getBytes(StandardCharsets.UTF_8)), 0);
-            if (isForced) {
-                file.force();
-            }
         }
     }
 

@@ -6,6 +6,7 @@ import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import java.io.IOException;
 import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The file system as a store uses it. A change by path first checks the {@link DirectoryOwnership}, at the cost of one
@@ -28,26 +29,38 @@ public final class StoreFileSystem extends ForwardingFileSystem {
         return reserve;
     }
 
-    /** Writes metadata, with the help of the reserve if the file system is a store's. */
-    public static void writeMetadata(FileSystem fileSystem, ReserveFiles.Change change) throws IOException {
-        withReserve(fileSystem, change, 0);
+    /**
+     * Writes a temporary file, with the help of the reserve if the file system is a store's. The change may find the
+     * file with any content, and should overwrite its blocks instead of freeing them.
+     */
+    public static void writeMetadata(FileSystem fileSystem, Path file, ReserveFiles.Change change) throws IOException {
+        withReserve(fileSystem, file, change);
     }
 
-    /** Creates the empty segment that lets retention delete the active one. It may use half of the reserve. */
+    /** Creates the empty segment that lets retention delete the active one. It may use half of the reserve files. */
     public static void createSegment(FileSystem fileSystem, Path path) throws IOException {
-        withReserve(fileSystem, () -> fileSystem.open(path, OpenMode.CREATE_NEW).close(), ReserveFiles.FILES / 2);
+        try {
+            fileSystem.open(path, OpenMode.CREATE_NEW).close();
+        } catch (final NoSpaceException e) {
+            reserveOf(fileSystem, e)
+                    .retry(() -> fileSystem.open(path, OpenMode.CREATE).close(), path, true, e);
+        }
     }
 
-    private static void withReserve(FileSystem fileSystem, ReserveFiles.Change change, int keptFiles)
+    private static void withReserve(FileSystem fileSystem, @Nullable Path created, ReserveFiles.Change change)
             throws IOException {
         try {
             change.run();
         } catch (final NoSpaceException e) {
-            if (!(fileSystem instanceof StoreFileSystem store)) {
-                throw e;
-            }
-            store.reserve.retry(change, keptFiles, e);
+            reserveOf(fileSystem, e).retry(change, created, false, e);
         }
+    }
+
+    private static ReserveFiles reserveOf(FileSystem fileSystem, NoSpaceException failure) throws NoSpaceException {
+        if (fileSystem instanceof StoreFileSystem store) {
+            return store.reserve;
+        }
+        throw failure;
     }
 
     @Override
@@ -67,7 +80,7 @@ public final class StoreFileSystem extends ForwardingFileSystem {
     @Override
     public void rename(Path from, Path to) throws IOException {
         ownership.requireParentOf(to);
-        writeMetadata(this, () -> disk.rename(from, to));
+        withReserve(this, null, () -> disk.rename(from, to));
         reserve.refill();
     }
 
