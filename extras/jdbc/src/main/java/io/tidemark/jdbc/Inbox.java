@@ -52,13 +52,12 @@ public final class Inbox implements AutoCloseable {
     private static final String FIND = "SELECT FROM tidemark_inbox WHERE (" + COLUMNS + ") = (" + VALUES + ")";
 
     /** The row of an id has the partition -1, and the id's halves as its offset and timestamp. */
-    private static final String ADD =
-            """
-            INSERT INTO tidemark_inbox (:columns, expires_at)
+    private static final String ADD = """
+            INSERT INTO tidemark_inbox (%1$s, expires_at)
             SELECT group_id, topic, known.*, now() + ?::bigint * interval '1 millisecond'
-            FROM (VALUES (:values)) origin (:columns), LATERAL (
+            FROM (VALUES (%2$s)) origin (%1$s), LATERAL (
                 VALUES (-1, ?::bigint, ?::bigint), (partition, record_offset, timestamp_ms)) known (p, high, low)
-            WHERE high IS NOT NULL AND :durable ON CONFLICT DO NOTHING""".replace(":columns", COLUMNS).replace(":values", VALUES).replace(":durable", Database.DURABLE);
+            WHERE high IS NOT NULL AND %3$s ON CONFLICT DO NOTHING""".formatted(COLUMNS, VALUES, Database.DURABLE);
 
     private static final String EXPIRE = """
             DELETE FROM tidemark_inbox WHERE ctid = ANY (ARRAY(

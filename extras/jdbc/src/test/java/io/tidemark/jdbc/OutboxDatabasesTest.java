@@ -30,6 +30,8 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** One data source leads to several servers: by a failover, a restore or a tenant. */
 @Tag("slow")
 class OutboxDatabasesTest extends DatabaseCase {
+    private static final ThreadLocal<DataSource> TENANT = new InheritableThreadLocal<>();
+
     @TempDir
     Path directory;
 
@@ -125,16 +127,15 @@ class OutboxDatabasesTest extends DatabaseCase {
     void shouldRejectASendToAnotherTenantButFollowAReplacedDatabase() throws SQLException {
         DataSource second = connect(server("second").create().start(), "tidemark");
         AtomicReference<DataSource> standard = new AtomicReference<>(connect(postgres, "tidemark"));
-        InheritableThreadLocal<DataSource> tenant = new InheritableThreadLocal<>();
-        DataSource shop = routing(() -> tenant.get() == null ? standard.get() : tenant.get());
+        DataSource shop = routing(() -> TENANT.get() == null ? standard.get() : TENANT.get());
         closing(Inbox.open(second));
         Outbox outbox = closing(Outbox.builder(shop, name).start(client));
-        tenant.set(second);
+        TENANT.set(second);
         Exception e = assertThrows(IllegalStateException.class, () -> send(outbox, shop, topic.record("k", "no")));
         assertTrue(e.getMessage().contains("an outbox for each database"), e::toString);
         assertEquals(List.of(), Sql.run(second, "SELECT id FROM tidemark_outbox"));
 
-        tenant.remove();
+        TENANT.remove();
         outbox.close();
         standard.set(second);
         send(outbox, shop, topic.record("k", "yes"));
