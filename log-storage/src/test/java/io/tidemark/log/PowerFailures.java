@@ -3,6 +3,7 @@ package io.tidemark.log;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.ServiceLoader;
@@ -31,9 +32,15 @@ public final class PowerFailures {
         inspect(disk, target);
     }
 
-    private static void inspect(FaultyFileSystem disk, Path image) throws IOException {
+    private static void inspect(FaultyFileSystem disk, Path image) {
         for (final Inspector inspector : INSPECTORS) {
-            inspector.inspect(disk.real(), image);
+            disk.withoutFaults(() -> {
+                try {
+                    inspector.inspect(disk, image);
+                } catch (final IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
         }
     }
 }

@@ -250,11 +250,6 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
         return List.copyOf(trace);
     }
 
-    /** Returns the file system below this one, which also holds the images. */
-    public FileSystem real() {
-        return real;
-    }
-
     /** Writes the worst outcome of a power failure: every file and directory as of its last successful fsync. */
     public synchronized void writeDurableImage(Path source, Path target) throws IOException {
         image.write(source, target, null);
