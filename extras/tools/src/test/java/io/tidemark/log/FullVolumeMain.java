@@ -117,7 +117,7 @@ final class FullVolumeMain {
         for (int run = 0; run < 4; run++) {
             fill();
             try (Log log = Log.openShared(data, QUEUE)) {
-                assertEquals(10 * run, log.positions().committed("relay").orElse(0));
+                assertEquals(10L * run, log.positions().committed("relay").orElse(0));
                 for (int offset = 10 * run; offset < 10 * run + 10; offset++) {
                     assertArrayEquals(value, log.read(offset, 1).get(0).value());
                     fill();
