@@ -30,11 +30,11 @@ final class Census {
                   WHERE name = :name AND (topic, id) > (?::text, ?::bigint) ORDER BY topic, id LIMIT ?) page
             GROUP BY topic, cluster ORDER BY topic, max(id)""";
 
-    /** Rows of one cluster. */
+    /** Rows of one cluster, which is empty if it is unknown. */
     private record Rows(String topic, String cluster, long count, long firstId, long lastId, long ageMs) {
         static Rows read(ResultSet row) throws SQLException {
-            return new Rows(
-                    row.getString(1), row.getString(2), row.getLong(3), row.getLong(4), row.getLong(5), row.getLong(6));
+            String cluster = Destination.isToken(row.getString(2)) ? "" : row.getString(2);
+            return new Rows(row.getString(1), cluster, row.getLong(3), row.getLong(4), row.getLong(5), row.getLong(6));
         }
 
         Rows plus(Rows more) {
@@ -91,7 +91,6 @@ final class Census {
         warn(others);
     }
 
-    /** Rows whose cluster is unknown get an empty one. */
     private Map<String, Rows> count() throws SQLException {
         Map<String, Rows> clusters = new TreeMap<>();
         Rows last = new Rows("", "", 0, 0, 0, 0);
@@ -99,7 +98,7 @@ final class Census {
         while (count == PAGE_ROWS && !Thread.currentThread().isInterrupted()) {
             count = 0;
             for (Rows rows : sql.query(PAGE, Rows::read, last.topic, last.lastId, PAGE_ROWS)) {
-                clusters.merge(Destination.isToken(rows.cluster) ? "" : rows.cluster, rows, Rows::plus);
+                clusters.merge(rows.cluster, rows, Rows::plus);
                 count += rows.count;
                 last = rows;
             }
@@ -111,7 +110,7 @@ final class Census {
     }
 
     private OtherCluster describe(Rows rows, String clusterId) {
-        return rows.cluster.isEmpty() || Destination.isToken(rows.cluster)
+        return rows.cluster.isEmpty()
                 ? new OtherCluster("", rows.count, "")
                 : new OtherCluster(rows.cluster, rows.count, sql.expand(Destination.moveSql(rows.cluster, clusterId)));
     }

@@ -1,6 +1,9 @@
 package io.tidemark.jdbc;
 
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,11 +32,20 @@ final class Floor {
             needed AS (SELECT id FROM page WHERE cluster = (SELECT cluster FROM own) OR left(cluster, 1) = '/' LIMIT 1)
             SELECT coalesce(max(id), (SELECT floor FROM own)) FROM page WHERE id < ALL (SELECT id FROM needed)""";
 
-    private static final String MARK = "SELECT coalesce(max(id), 0), txid_current() FROM tidemark_outbox";
-    private static final String OLDEST_TRANSACTION = "SELECT txid_snapshot_xmin(txid_current_snapshot())";
+    /** An insert locks the table before it takes an id, and until its commit is visible. */
+    private static final String MARK = """
+            SELECT id, array_to_string(ARRAY(
+                SELECT virtualtransaction FROM pg_locks
+                WHERE relation = last.tableoid AND mode = 'RowExclusiveLock'), ' ')
+            FROM (SELECT id, tableoid FROM tidemark_outbox ORDER BY id DESC LIMIT 1) last""";
 
-    /** An id, and a transaction that is newer than all that can still commit a lower id. */
-    private record Mark(long id, long transaction) {}
+    /** An id, and the transactions that can still commit a lower one. */
+    private record Mark(long id, List<String> writers) {
+        static Mark read(ResultSet row) throws SQLException {
+            String writers = row.getString(2);
+            return new Mark(row.getLong(1), writers.isEmpty() ? List.of() : List.of(writers.split(" ", -1)));
+        }
+    }
 
     private final OutboxSql sql;
     private volatile long id;
@@ -50,11 +62,9 @@ final class Floor {
 
     /** Raises the floor as far as no open transaction can add a row below it. */
     void raise(String clusterId) throws SQLException {
-        Mark settled = mark != null
-                ? mark
-                : sql.query(MARK, row -> new Mark(row.getLong(1), row.getLong(2)))
-                        .get(0);
-        if (sql.number(OLDEST_TRANSACTION) <= settled.transaction) {
+        Mark now = sql.query(MARK, Mark::read).stream().findAny().orElse(new Mark(0, List.of()));
+        Mark settled = mark == null || now.writers.isEmpty() ? now : mark;
+        if (!Collections.disjoint(settled.writers, now.writers)) {
             mark = settled;
             return;
         }

@@ -66,13 +66,16 @@ final class Monitor {
     }
 
     private void examineRows(String clusterId) throws SQLException {
-        if (census.mayHaveOthers()) {
-            floor.raise(clusterId);
-        }
-        long startNs = System.nanoTime();
-        if (startNs - censusDueNs >= 0) {
-            census.take(clusterId);
-            censusDueNs = startNs + PAUSE_FACTOR * (System.nanoTime() - startNs);
+        try {
+            if (census.mayHaveOthers()) {
+                floor.raise(clusterId);
+            }
+        } finally {
+            long startNs = System.nanoTime();
+            if (startNs - censusDueNs >= 0) {
+                census.take(clusterId);
+                censusDueNs = startNs + PAUSE_FACTOR * (System.nanoTime() - startNs);
+            }
         }
     }
 

@@ -162,8 +162,8 @@ public final class Outbox implements AutoCloseable {
 
         /**
          * True makes this instance take the rows that wait for other clusters, once, when it first reaches its own. It
-         * publishes them before its later rows. That suits a cluster that is new at each start. Beside a cluster that
-         * still exists, it takes records from that cluster. The default is false.
+         * publishes them before its later rows. That suits a cluster that is new at each start, if the former
+         * instance has stopped by then. The default is false.
          */
         public Builder adoptRows(boolean adopts) {
             adoptsRows = adopts;

@@ -35,29 +35,39 @@ final class OutboxTable {
                 ORDER BY topic, id LIMIT 1) head ON true
             WHERE name = :name""";
 
-    /**
-     * With an equality for the topic, the planner may walk the primary key through other topics' rows. For an empty
-     * array of ids, it may walk the whole other index.
-     */
-    private static final String READ = "WITH " + Floor.OWN + """
-            , held AS MATERIALIZED (
+    /** With an equality for the topic, the planner may walk the primary key through other topics' rows. */
+    private static final String CANDIDATES = """
+            SELECT * FROM (
+                SELECT *, :cluster AS cluster FROM tidemark_outbox r
+                WHERE name = :name AND (topic, id) > (wanted, (SELECT floor FROM own)) AND topic <= wanted
+                ORDER BY topic, id OFFSET 0) r
+            WHERE cluster = (SELECT cluster FROM own) OR (left(cluster, 1) = '/' AND cluster <> ALL (?::text[]))
+            ORDER BY topic, id LIMIT ?""";
+
+    /** Sorts all candidates, so it is used only if a row has a token. */
+    private static final String CANDIDATES_PAST_TOKENS = """
+            SELECT * FROM (
+                SELECT *, row_number() OVER (PARTITION BY cluster ORDER BY id) AS number,
+                    bool_or(left(cluster, 1) = '/') OVER (PARTITION BY key ORDER BY id) AS is_behind
+                FROM (%s) r) r
+            WHERE CASE WHEN left(cluster, 1) = '/' THEN number = 1 ELSE key IS NULL OR NOT is_behind END
+            """.formatted(CANDIDATES);
+
+    /** For an empty array of ids, the planner may walk the whole other index. */
+    private static final String BATCH = """
+            WITH %s, held AS MATERIALIZED (
                 SELECT id, topic, key FROM tidemark_outbox WHERE id = ANY (?::bigint[] || 0::bigint))
             SELECT * FROM (
                 SELECT free.*, sum(bytes) OVER (ORDER BY id) - bytes AS bytes_before
                 FROM unnest(?::text[]) wanted, LATERAL (
-                    SELECT *, :bytes AS bytes
-                    FROM (
-                        SELECT * FROM (
-                            SELECT *, :cluster AS cluster FROM tidemark_outbox r
-                            WHERE name = :name AND (topic, id) > (wanted, (SELECT floor FROM own)) AND topic <= wanted
-                            ORDER BY topic, id OFFSET 0) r
-                        WHERE cluster = (SELECT cluster FROM own)
-                            OR (left(cluster, 1) = '/' AND cluster <> ALL (?::text[]))
-                        ORDER BY topic, id LIMIT ?) r
+                    SELECT *, %s AS bytes FROM (:candidates) r
                     WHERE NOT EXISTS (
                         SELECT FROM held WHERE topic = r.topic AND id <= r.id AND (key = r.key OR id = r.id))
                     ORDER BY topic, id LIMIT ?) free) batch
-            WHERE bytes_before < ? ORDER BY id""".replace(":bytes", BYTES);
+            WHERE bytes_before < ? ORDER BY id""".formatted(Floor.OWN, BYTES);
+
+    private static final String READ = BATCH.replace(":candidates", CANDIDATES);
+    private static final String READ_PAST_TOKENS = BATCH.replace(":candidates", CANDIDATES_PAST_TOKENS);
 
     /** IS TRUE makes the planner hash the nonces, whatever its statistics say. */
     private static final String DELETE = """
@@ -151,8 +161,8 @@ final class OutboxTable {
     }
 
     /**
-     * Returns the first rows of each topic, by ascending id, without the held rows and later ones of their keys. That
-     * includes rows whose cluster is unknown, unless they have one of the given tokens.
+     * Returns the first rows of each topic, by ascending id, without the held rows and later ones of their keys. A row
+     * with a token holds its key too, unless that token is skipped. The result has the first row of each such token.
      */
     List<Row> read(List<String> topics, List<Long> heldIds, List<String> skippedTokens, int rowsMax)
             throws SQLException {
@@ -169,7 +179,8 @@ final class OutboxTable {
             Math.max(1, rowsMax / topics.size()),
             BATCH_BYTES
         };
-        return sql.query(READ, Row::read, values);
+        List<Row> rows = sql.query(READ, Row::read, values);
+        return rows.stream().anyMatch(Row::hasToken) ? sql.query(READ_PAST_TOKENS, Row::read, values) : rows;
     }
 
     /** Deletes those of the rows that still exist. An operator may have deleted others. */

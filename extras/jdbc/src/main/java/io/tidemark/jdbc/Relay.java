@@ -98,7 +98,6 @@ final class Relay implements ConsumerRebalanceListener {
         Client connected = known == null || known.isFailed() ? connector.get() : known;
         client = connected;
         setup.writer.onConnected(connected.admin().describeCluster().clusterId());
-        setup.writer.store();
         if (mustAdopt) {
             setup.table.adopt();
             mustAdopt = false;

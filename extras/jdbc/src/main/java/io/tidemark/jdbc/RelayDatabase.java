@@ -1,6 +1,9 @@
 package io.tidemark.jdbc;
 
 import io.tidemark.log.thread.Runner;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -39,6 +42,13 @@ final class RelayDatabase {
 
     String identity() {
         return identity;
+    }
+
+    String identityOf(Connection connection) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement("SELECT " + expression);
+                ResultSet row = statement.executeQuery()) {
+            return row.next() ? row.getString(1) : "";
+        }
     }
 
     void onSeen(String seen) {

@@ -41,6 +41,10 @@ record Row(long id, long nonce, String cluster, ProducerRecord record, ByteBuffe
         return new Row(row.getLong("id"), row.getLong("nonce"), row.getString("cluster"), record, headers);
     }
 
+    boolean hasToken() {
+        return Destination.isToken(cluster);
+    }
+
     /** Returns the record with the application's headers, and then its id. */
     ProducerRecord toPublish() {
         List<RecordHeader> stored = new ArrayList<>();

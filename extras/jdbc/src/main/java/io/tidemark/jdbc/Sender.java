@@ -42,7 +42,8 @@ final class Sender {
         try (PreparedStatement statement = Database.prepare(connection, insert, values)) {
             if (!insertInto(relayDatabase.identity(), statement) && !insertInto(relayDatabase.refresh(), statement)) {
                 throw new IllegalStateException("cannot send through the outbox in a database that its relay does not"
-                        + " read: topic=" + topic + ", database=" + connection.getCatalog() + ", relayDatabase="
+                        + " read: topic=" + topic + ", database=" + relayDatabase.identityOf(connection)
+                        + ", relayDatabase="
                         + relayDatabase.identity() + "; start an outbox for each database, on its own data source");
             }
         }

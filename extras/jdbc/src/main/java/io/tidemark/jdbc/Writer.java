@@ -12,6 +12,7 @@ final class Writer {
     private final GroupTable groups;
     private final String token = Destination.TOKEN_PREFIX + UUID.randomUUID();
     private volatile String clusterId = "";
+    private volatile String tag = token;
     private volatile boolean isTokenUsed;
     private boolean isStored;
 
@@ -20,12 +21,11 @@ final class Writer {
     }
 
     String tag() {
-        String known = clusterId;
-        if (known.isEmpty()) {
+        String current = tag;
+        if (Destination.isToken(current)) {
             isTokenUsed = true;
-            return token;
         }
-        return known;
+        return current;
     }
 
     /** Returns an empty text until the instance has reached its cluster. */
@@ -33,16 +33,21 @@ final class Writer {
         return clusterId;
     }
 
-    void onConnected(String id) {
+    void onConnected(String id) throws SQLException {
         clusterId = id;
+        store();
     }
 
     /** Stores the token's cluster once it is known, and until then renews the token's lease. */
     synchronized void store() throws SQLException {
+        String known = clusterId;
         if (isTokenUsed && !isStored) {
-            String known = clusterId;
             groups.storeWriter(token, known);
             isStored = !known.isEmpty();
+        }
+        if (!known.isEmpty()) {
+            // Only now, because a row with this tag could pass those whose token has no cluster.
+            tag = known;
         }
     }
 

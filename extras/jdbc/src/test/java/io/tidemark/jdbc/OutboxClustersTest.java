@@ -2,6 +2,7 @@ package io.tidemark.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.client.Client;
@@ -165,6 +166,31 @@ class OutboxClustersTest extends DatabaseCase {
     }
 
     @Test
+    void shouldNotDelayOtherKeysBehindManyRowsOfAnUnconnectedWriter() throws SQLException {
+        first.close();
+        first = relay(Outbox.builder(pool, name).takeover(Duration.ofMinutes(5)), client);
+        send(unconnected(), pool, topic.record("k", "x".repeat(1000)));
+        sql("INSERT INTO tidemark_outbox (name, topic, key, value, headers)"
+                + " SELECT name, topic, n::text::bytea, value, headers"
+                + " FROM tidemark_outbox, generate_series(1, 2100) n");
+        send(first, pool, topic.record("2100", "held"), topic.record("other", "free"));
+        await(List.of("free"), () -> values(name));
+    }
+
+    @Test
+    void shouldKeepTheTokenUntilItsClusterIsStored() throws SQLException {
+        Writer writer = new Writer(new GroupTable(new OutboxSql(new Database(pool, "tidemark_outbox"), name, LEASE)));
+        String token = writer.tag();
+        sql("REVOKE INSERT ON tidemark_outbox_group FROM tidemark");
+        assertThrows(SQLException.class, () -> writer.onConnected("c"));
+        assertEquals(token, writer.tag());
+
+        sql("GRANT INSERT ON tidemark_outbox_group TO tidemark");
+        writer.store();
+        assertEquals("c", writer.tag());
+    }
+
+    @Test
     void shouldGiveTheRowsOfAWriterThatNeverConnectedToTheNamedCluster() throws SQLException {
         first.close();
         Outbox closed = unconnected();
@@ -223,7 +249,11 @@ class OutboxClustersTest extends DatabaseCase {
         assertEquals(0, raise(floor));
         sql("CREATE TABLE backup AS SELECT * FROM tidemark_outbox WHERE id = 1");
         sql("DELETE FROM tidemark_outbox WHERE id = 1");
-        await(3L, () -> raise(floor));
+        try (Connection unrelated = pool.getConnection()) {
+            unrelated.setAutoCommit(false);
+            Sql.run(unrelated, "CREATE TABLE unrelated ()");
+            await(3L, () -> raise(floor));
+        }
 
         sql("INSERT INTO tidemark_outbox OVERRIDING SYSTEM VALUE TABLE backup");
         new Census(statements, floor).take(idOf(client));
