@@ -10,6 +10,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 /** The database of the outbox and the inbox. It comes from the transaction manager, so the two cannot differ. */
 record ApplicationDatabase(PlatformTransactionManager manager, DataSource source) {
     static final String SPRING_JDBC = "org.springframework.jdbc.core.JdbcTemplate";
+    static final String SPRING_LISTENER = "org.springframework.transaction.TransactionExecutionListener";
     static final String OWN_BEAN = "tidemarkTransactionManager";
 
     static ApplicationDatabase of(BeanFactory beans) {

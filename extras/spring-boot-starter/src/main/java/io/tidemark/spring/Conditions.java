@@ -68,8 +68,7 @@ final class Conditions {
         @Override
         public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
             boolean isWanted = properties(context).asksForOutbox();
-            Stream<String> needed = Stream.of(
-                    ApplicationDatabase.SPRING_JDBC, "org.springframework.transaction.TransactionExecutionListener");
+            Stream<String> needed = Stream.of(ApplicationDatabase.SPRING_JDBC, ApplicationDatabase.SPRING_LISTENER);
             if (isWanted && !needed.allMatch(name -> ClassUtils.isPresent(name, context.getClassLoader()))) {
                 throw new InvalidPropertiesException(
                         "tidemark.outbox.name needs Spring Boot 3.2 or newer, with its starter for JDBC or JPA");

@@ -16,6 +16,7 @@ final class Delivery implements AutoCloseable {
     private final Message<?> message;
     private final boolean hasInbox;
     private final ArrayDeque<CompletableFuture<?>> sends = new ArrayDeque<>(0);
+    private boolean hasEndedReadOnly;
 
     private Delivery(Message<?> message, boolean hasInbox) {
         this.message = message;
@@ -47,6 +48,18 @@ final class Delivery implements AutoCloseable {
             current.sends.add(result);
         }
         return result;
+    }
+
+    /** Notes whether a read-only transaction has rolled back on this thread since the last one began. */
+    static void setEndedReadOnly(boolean hasEnded) {
+        Delivery current = CURRENT.get();
+        if (current != null) {
+            current.hasEndedReadOnly = hasEnded;
+        }
+    }
+
+    boolean hasEndedReadOnly() {
+        return hasEndedReadOnly;
     }
 
     private static boolean isStored(CompletableFuture<?> send) {

@@ -69,6 +69,9 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
         if (beans.getBeanNamesForType(NewTopic.class).length > 0) {
             beans.getBeanProvider(Client.class).ifUnique(client -> topics.create(client, name -> true));
         }
+        if (!starts.isEmpty()) {
+            ReadOnlyErrors.watchTransactions(beans);
+        }
         isRunning = true;
         synchronized (listeners) {
             listeners.clear();

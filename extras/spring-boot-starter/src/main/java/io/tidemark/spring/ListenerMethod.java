@@ -231,7 +231,8 @@ final class ListenerMethod {
     private void invoke(List<Message<Object>> messages, Observation observation) throws Exception {
         List<@Nullable Object> arguments = new ArrayList<>(messages.size());
         messages.forEach(message -> arguments.add(argument(message, observation)));
-        try (Delivery delivery = Delivery.begin(messages.get(0), inbox != null)) {
+        Delivery delivery = Delivery.begin(messages.get(0), inbox != null);
+        try (delivery) {
             Object result = method.invoke(bean, batch.isPresent() ? arguments : arguments.get(0));
             if (result instanceof Future<?> future) {
                 future.get();
@@ -240,6 +241,9 @@ final class ListenerMethod {
             }
             delivery.awaitSends();
         } catch (InvocationTargetException | ExecutionException e) {
+            if (delivery.hasEndedReadOnly()) {
+                ReadOnlyErrors.markAsMistake(e);
+            }
             ReflectionUtils.rethrowException(Objects.requireNonNullElse(e.getCause(), e));
         }
     }

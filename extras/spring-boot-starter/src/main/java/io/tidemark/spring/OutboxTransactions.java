@@ -1,7 +1,5 @@
 package io.tidemark.spring;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
@@ -24,6 +22,8 @@ final class OutboxTransactions implements BeanPostProcessor {
     /** The writable transactions, by Spring's holder of their connection. */
     private final Map<Object, OpenTransaction> transactions = new ConcurrentHashMap<>();
 
+    private volatile Runnable beforeBegin = () -> {};
+
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof ConfigurableTransactionManager manager) {
@@ -33,14 +33,16 @@ final class OutboxTransactions implements BeanPostProcessor {
     }
 
     /** Idempotent. */
-    synchronized void watch(ConfigurableTransactionManager manager) {
+    void watch(ConfigurableTransactionManager manager) {
         DataSource source = ApplicationDatabase.sourceOf(manager);
-        // A copy, because other threads may already run transactions.
-        List<TransactionExecutionListener> listeners = new ArrayList<>(manager.getTransactionExecutionListeners());
-        if (source != null && !listeners.contains(new BeginListener(this, source))) {
-            listeners.add(new BeginListener(this, source));
-            manager.setTransactionExecutionListeners(listeners);
+        if (source != null) {
+            TransactionListeners.add(manager, new BeginListener(this, source));
         }
+    }
+
+    /** Sets what runs before each writable transaction takes its connection. */
+    void beforeBegin(Runnable action) {
+        beforeBegin = action;
     }
 
     /** Returns this thread's writable transaction on a data source. */
@@ -52,6 +54,13 @@ final class OutboxTransactions implements BeanPostProcessor {
 
     /** Records the transactions of one manager. */
     private record BeginListener(OutboxTransactions owner, DataSource source) implements TransactionExecutionListener {
+        @Override
+        public void beforeBegin(TransactionExecution transaction) {
+            if (!transaction.isReadOnly()) {
+                owner.beforeBegin.run();
+            }
+        }
+
         @Override
         public void afterBegin(TransactionExecution begun, @Nullable Throwable failure) {
             Object holder = TransactionSynchronizationManager.getResource(source);

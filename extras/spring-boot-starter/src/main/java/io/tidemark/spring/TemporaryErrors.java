@@ -148,7 +148,7 @@ enum TemporaryErrors implements Predicate<Throwable> {
         }
     }
 
-    private static Stream<Throwable> causes(@Nullable Throwable first) {
+    static Stream<Throwable> causes(@Nullable Throwable first) {
         return Stream.iterate(first, Objects::nonNull, Throwable::getCause).limit(CAUSES_MAX);
     }
 

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.transaction.ConfigurableTransactionManager;
@@ -46,6 +47,18 @@ public final class TidemarkOutbox implements AutoCloseable {
         this.codecs = new Codecs(beans, beans.getBeanClassLoader());
         this.traces = traces;
         this.transactions = transactions;
+        transactions.beforeBegin(this::tryToStart);
+    }
+
+    /** A send could start the outbox too, but would need a second connection while it holds one. */
+    private void tryToStart() {
+        try {
+            if (started == null) {
+                beans.getBean(START_BEAN);
+            }
+        } catch (BeansException notYet) {
+            // The database's initialization may have begun this transaction. Spring reports any other cause later.
+        }
     }
 
     /** The bean {@link #START_BEAN} calls this once the database is initialized. */

@@ -48,7 +48,7 @@ class DatabaseApplication {
         HikariDataSource pool = new HikariDataSource();
         pool.setJdbcUrl(environment.getProperty("url"));
         pool.setAutoCommit(false);
-        pool.setMaximumPoolSize(6);
+        pool.setMaximumPoolSize(environment.getProperty("connections", int.class, 6));
         pool.setConnectionTimeout(2000);
         return pool;
     }

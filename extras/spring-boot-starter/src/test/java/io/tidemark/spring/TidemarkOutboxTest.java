@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -47,8 +48,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -60,6 +60,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.annotation.Isolation;
@@ -459,7 +460,7 @@ class TidemarkOutboxTest {
             new TransactionTemplate(first.getBean(MANAGER, PlatformTransactionManager.class))
                     .executeWithoutResult(status -> outbox.send("mail", "key", "left"));
         }
-        try (var second = run(List.of(Script.class, Greeting.class), name)) {
+        try (var second = run(List.of(Script.class, Greeting.class), name, "--connections=1")) {
             var gauge =
                     metersOf(second).get("tidemark.outbox.other.cluster.rows").gauge();
             await("the count", () -> gauge.value() == 1);
@@ -473,34 +474,63 @@ class TidemarkOutboxTest {
         }
     }
 
+    /** Beside its writable database, this application has one that takes no writes. */
     static class Refunds {
         private final JdbcTemplate jdbc;
-        private final TransactionTemplate readOnly;
+        private final TransactionTemplate transactions;
+        private final DataSource router;
 
-        Refunds(JdbcTemplate jdbc, @Qualifier(MANAGER) PlatformTransactionManager manager) {
+        Refunds(JdbcTemplate jdbc, @Qualifier(MANAGER) PlatformTransactionManager manager, BeanFactory beans) {
             this.jdbc = jdbc;
-            readOnly = new TransactionTemplate(manager);
-            readOnly.setReadOnly(true);
+            transactions = new TransactionTemplate(manager);
+            router = beans.getBean("router", DataSource.class);
+        }
+
+        /** Its default is writable. No candidate, so that the other beans find the pool. */
+        @Bean(autowireCandidate = false)
+        static DataSource router() {
+            AbstractRoutingDataSource router = new AbstractRoutingDataSource() {
+                @Override
+                protected Object determineCurrentLookupKey() {
+                    return TransactionSynchronizationManager.getResource("tenant");
+                }
+            };
+            String readOnly = url + "&options=-c%20default_transaction_read_only=on";
+            router.setTargetDataSources(Map.of("b", new DriverManagerDataSource(readOnly)));
+            router.setDefaultTargetDataSource(new DriverManagerDataSource(url));
+            return router;
         }
 
         @TidemarkListener(id = "refund", topic = "mail", group = "refund", attempts = "1", deadLetters = "dead")
-        void refund(String id) {
-            readOnly.executeWithoutResult(status -> jdbc.update("INSERT INTO bills VALUES ('refund', ?)", id));
+        void refund(String cause) {
+            String insert = "INSERT INTO bills VALUES ('refund', '')";
+            if (cause.equals("mistake")) {
+                transactions.setReadOnly(true);
+                transactions.executeWithoutResult(status -> jdbc.update(insert));
+            }
+            TransactionSynchronizationManager.bindResource("tenant", "b");
+            try {
+                new JdbcTemplate(router).update(insert);
+            } finally {
+                TransactionSynchronizationManager.unbindResource("tenant");
+            }
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void shouldWaitAfterARejectedWriteOnlyIfTheDatabaseTakesNone(boolean takesNone) {
-        String options = "--url=" + url + "&options=-c%20default_transaction_read_only=" + takesNone;
-        try (var service = run(List.of(Refunds.class), options, "--tidemark.listener-temporary-errors=outages")) {
-            service.getBean(TidemarkTemplate.class).send("mail", "key", "a").join();
+    @Test
+    void shouldWaitAfterARejectedWriteOnlyIfTheDatabaseTakesNone() {
+        try (var service = run(List.of(Refunds.class), "--tidemark.listener-temporary-errors=outages")) {
+            TidemarkTemplate template = service.getBean(TidemarkTemplate.class);
             Listener listener = service.getBean(ListenerRegistry.class).get("refund");
+            template.send("mail", "key", "mistake").join();
+            await("the dead letter", () -> listener.status().deadLetters() == 1);
+
+            template.send("mail", "key", "outage").join();
             await(
                     "the outcome",
-                    () -> listener.status().deadLetters() == 1
+                    () -> listener.status().deadLetters() == 2
                             || listener.status().state() == ListenerStatus.State.STUCK);
-            assertEquals(takesNone ? 0 : 1, listener.status().deadLetters());
+            assertEquals(1, listener.status().deadLetters());
         }
     }
 
