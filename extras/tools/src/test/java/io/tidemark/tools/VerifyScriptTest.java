@@ -70,6 +70,9 @@ class VerifyScriptTest {
         for (String program : List.of("etcd", "chromium", "kcat", "weed", "minio", "postgres", "pgbouncer")) {
             program(program, "");
         }
+        for (String type : List.of("ext4", "xfs", "btrfs")) {
+            program("mkfs." + type, "");
+        }
         program("id", "echo 1000");
         program("javac", "echo javac 17.0.1");
         program("java", "");
