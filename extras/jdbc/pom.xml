@@ -96,6 +96,7 @@
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
           <legacyMode>true</legacyMode>
+          <excludePackageNames>*.internal</excludePackageNames>
         </configuration>
       </plugin>
     </plugins>
