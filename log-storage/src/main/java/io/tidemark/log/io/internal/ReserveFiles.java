@@ -113,6 +113,12 @@ public final class ReserveFiles {
                 return;
             } catch (final NoSpaceException e) {
                 last = e;
+            } catch (final IOException | RuntimeException | Error e) {
+                if (created != null) {
+                    // An empty segment that the log does not know would end it at the next open.
+                    disk.delete(created);
+                }
+                throw e;
             }
         }
         if (last != null && created != null) {
