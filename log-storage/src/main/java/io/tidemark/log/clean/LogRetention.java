@@ -48,6 +48,7 @@ public final class LogRetention {
     private final long openedEnd;
     private long checkedLimit;
     private long graceEndMs = Long.MIN_VALUE;
+    private long earlierRunMs;
     private boolean isArchiveChecked;
     private long generation;
     private long activeBase;
@@ -180,9 +181,14 @@ public final class LogRetention {
         return isFirst;
     }
 
-    /** Until that time, age deletes only the segments that had expired in the store's previous run. */
-    public void beginGrace(long endMs) {
+    /** Until the end, age deletes only the segments that had expired at the time of an earlier run. */
+    public void beginGrace(long earlierMs, long endMs) {
+        earlierRunMs = earlierMs;
         graceEndMs = endMs;
+    }
+
+    public long earlierRunMs() {
+        return earlierRunMs;
     }
 
     public boolean isInGrace(long nowMs) {

@@ -3,6 +3,7 @@ package io.tidemark.log.store;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.log.clean.LogEviction;
 import io.tidemark.log.clean.LogFacts;
 import io.tidemark.log.clean.RetentionDecision;
@@ -41,6 +42,10 @@ public final class StoreRetention {
     private static final int LOGS_PER_PAUSE_MS = 10;
     /** A store with a size limit is checked whenever it has grown by this part of it. */
     private static final int GROWTH_PART = 16;
+    /** The number of logs whose last open is remembered. */
+    private static final int OPENS_MAX = 20_000;
+
+    private record Grace(long earlierRunMs, long startMs) {}
 
     private final OffsetCheckpoints offsets;
     private final SizeLimit sizeLimit;
@@ -64,6 +69,7 @@ public final class StoreRetention {
     private final List<OpenLog> logs = new ArrayList<>();
 
     private final List<OpenLog> opened = new ArrayList<>();
+    private final Map<TopicPartition, Grace> graces = new LinkedHashMap<>();
     private final LongArrayList truncations = new LongArrayList();
     private final Map<OpenLog, LogStartChange> due = new LinkedHashMap<>();
     private final List<LogFacts> facts = new ArrayList<>();
@@ -123,7 +129,7 @@ public final class StoreRetention {
             for (int i = 0; i < changed.size(); i++) {
                 final OpenLog log = changed.get(i);
                 if (log.owners().context().isStandalone() && log.retention().isUnchecked()) {
-                    log.retention().beginGrace(nowMs + intervalMs);
+                    beginGrace(log, nowMs);
                     opened.add(log);
                 } else if (log.retention().pollArchiveCheck()) {
                     opened.add(log);
@@ -133,6 +139,19 @@ public final class StoreRetention {
             return act(checked(decisions), nowMs);
         } finally {
             endCheck();
+        }
+    }
+
+    /** An earlier open in this store's run counts as a run too, once its own grace has ended. */
+    private void beginGrace(OpenLog log, long nowMs) {
+        Grace grace = graces.remove(log.partition());
+        if (grace == null || nowMs - grace.startMs >= intervalMs) {
+            grace = new Grace(grace == null ? previousRunMs : grace.startMs, nowMs);
+        }
+        log.retention().beginGrace(grace.earlierRunMs, nowMs + intervalMs);
+        graces.put(log.partition(), grace);
+        if (graces.size() > OPENS_MAX) {
+            graces.remove(graces.keySet().iterator().next());
         }
     }
 
@@ -229,7 +248,8 @@ public final class StoreRetention {
             final LogFacts found = PinnedLogs.marked(log, log.retention().facts(nowMs));
             RetentionDecision decision = RetentionPolicy.decide(found, log.retentionRules(), nowMs);
             if (log.retention().isInGrace(nowMs)) {
-                final RetentionDecision earlier = RetentionPolicy.decide(found, log.retentionRules(), previousRunMs);
+                final RetentionDecision earlier = RetentionPolicy.decide(
+                        found, log.retentionRules(), log.retention().earlierRunMs());
                 decision = new RetentionDecision(earlier.dropped(), decision.rollsActive());
             }
             facts.add(found);
