@@ -64,7 +64,7 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
             case EVICTED, DEFAULTS ->
                 noteSealed(entry, "eviction file", "the broker counts all deleted records as evicted");
             case CLEANER ->
-                noteSealed(entry, "compaction checkpoint", "the next compaction starts over and rewrites it");
+                checkSealed(entry, "compaction checkpoint", "the next compaction starts over and rewrites it");
             case READERS ->
                 noteSealed(
                         entry, "readers file", "delete it; a reader may then report tombstones that it did not need");
