@@ -270,12 +270,20 @@ final class Oracle implements SimBroker.Listener {
                 String[] parts = path.split("/", -1);
                 onRecord(model(Integer.parseInt(parts[parts.length - 2])), SeenRecord.parse(entry.valueText()));
             }
-        } else if (path.startsWith("/brokers/diverged/")) {
-            mirrors(Integer.parseInt(entry.key().name().split("-", -1)[0])).forEach(mirror -> mirror.released = true);
+        } else if (path.startsWith(SimStore.DIVERGED)) {
+            onDiverged(entry);
         } else if (path.equals("/controller")) {
             controller = (int) Json.number(Json.object(entry.valueText()), "broker");
         } else if (path.equals("/controller_epoch")) {
             onEpoch(entry.valueText().strip());
+        }
+    }
+
+    /** Lets a broker drop the logs that a repair lists for it (R39), and no others. */
+    void onDiverged(Entry list) {
+        List<String> listed = list.valueText().lines().toList();
+        for (Mirror mirror : mirrors(Integer.parseInt(list.key().name().split("-", -1)[0]))) {
+            mirror.released |= listed.contains(admin.loadedId() + "/" + mirror.partition);
         }
     }
 

@@ -147,13 +147,16 @@ final class RepairRules {
         if (!Objects.equals(loaded, oracle.admin().loadedId())) {
             throw new SimViolation("C-10", "a repair has dropped the topic under load");
         }
+        store.entries().values().stream()
+                .filter(entry -> entry.key().path().startsWith(SimStore.DIVERGED))
+                .forEach(oracle::onDiverged);
         oracle.models()
                 .values()
-                .forEach(model -> check(store, model, oracle.admin().stateOf(SimClient.TOPIC, model.partition)));
+                .forEach(model -> check(model, oracle.admin().stateOf(SimClient.TOPIC, model.partition)));
     }
 
     /** Even a repair that declares a loss must keep every record, if a member of the ISR was intact. */
-    private void check(SimStore store, PartitionModel model, SeenRecord next) {
+    private void check(PartitionModel model, SeenRecord next) {
         cluster.world().trace().line("partition " + model.partition + ": " + next);
         boolean wasComplete = !model.awaitsLoss();
         SeenRecord before = Objects.requireNonNull(model.store(next));
@@ -163,9 +166,7 @@ final class RepairRules {
             throw new SimViolation("C-10", "a repair repeats epochs: before=[" + before + "], next=[" + next + "]");
         }
         for (SimBroker broker : cluster.brokers()) {
-            boolean isDiverged = store.entries().entrySet().stream()
-                    .anyMatch(entry -> entry.getKey().startsWith("/brokers/diverged/" + broker.id + "-"));
-            oracle.mirror(broker.id, model.partition).released |= isDiverged || !next.isHolder(broker.id);
+            oracle.mirror(broker.id, model.partition).released |= !next.isHolder(broker.id);
         }
         if (isHidden(before, next)) {
             intact(model, next).findFirst().ifPresent(source -> {

@@ -3,6 +3,7 @@ package io.tidemark.sim;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
 
+import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
@@ -114,6 +115,23 @@ final class RestoreScenarios {
         scenario.runFor(SECOND_NS);
         demand("C-10", scenario.record().isHeld(), "the partition waits for consent");
         RestoreFaults.decide(scenario.cluster, Set.of());
+    }
+
+    /** Broker 3 has the only copy of a record of another topic, and the operator gives that broker up. */
+    void shouldQuarantineOnlyTheLogThatHasDiverged(Scenario scenario) {
+        RollbackTopic topic = new RollbackTopic(scenario, scenario.client.client(), "a", List.of(3, 1), 1);
+        SimBroker first = scenario.cluster.broker(1);
+        SimBroker third = scenario.cluster.broker(3);
+        StoreBackup backup = backUpBefore(scenario, () -> scenario.kill(first));
+        topic.commit(scenario.client.client());
+        scenario.kill(third);
+        restoreRunningCluster(scenario, backup);
+        awaitReason(scenario, scenario.cluster.broker(2), "waits for brokers");
+        scenario.start(first);
+        awaitRepair(scenario);
+        RestoreFaults.decide(scenario.cluster, Set.of(third.id));
+        scenario.restart(third);
+        demand("C-10", topic.hasStray(), "a stray log of " + topic);
     }
 
     static void restoreWithNewDisk(Scenario scenario) {

@@ -22,6 +22,7 @@ import java.util.function.Supplier;
  */
 final class SimStore {
     static final String CLUSTER_ID = "/cluster/id";
+    static final String DIVERGED = "/brokers/diverged/";
     static final String REGISTRATIONS = "/brokers/ids/";
 
     /** What the cluster id says about a store. The last three are the first word of a marker. */
