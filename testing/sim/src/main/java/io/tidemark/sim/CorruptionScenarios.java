@@ -6,6 +6,7 @@ import static io.tidemark.sim.Checks.assertTrue;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.log.Log;
+import java.util.List;
 import java.util.Objects;
 
 /** Silent disk corruption: corrupt data is never served, and the replica is repaired (D-04, L-15). */
@@ -177,6 +178,32 @@ final class CorruptionScenarios {
         scenario.runFor(SECOND_NS / 10);
         scenario.heal(leader, follower);
         scenario.awaitInSync(follower, true);
+    }
+
+    // L-04: no follower can copy past the corrupt batch, and only the leader has the records after it.
+    @Setup(minIsr = 1)
+    void shouldLoseOnlyTheCorruptBatchOfTheOnlyCopy(Scenario scenario) {
+        SimBroker leader = scenario.leader();
+        List<SimBroker> followers = List.of(scenario.replica(0, leader), scenario.replica(1, leader));
+        scenario.commit(2);
+        followers.forEach(scenario::kill);
+        followers.forEach(follower -> scenario.awaitInSync(follower, false));
+        closeSegment(scenario, leader);
+        scenario.runFor(120 * SECOND_NS);
+        long end = scenario.log(leader).end();
+        scenario.corrupt(leader, 10);
+        followers.forEach(scenario::restart);
+        scenario.runFor(10 * SECOND_NS);
+        followers.forEach(follower -> assertTrue(scenario.log(follower).end() <= 10));
+
+        scenario.log(leader).mayBeSalvaged = true;
+        assertTrue(scenario.nemesis.salvageLastCopies());
+        scenario.runFor(10 * SECOND_NS);
+        Scenario.demand("I-17", scenario.log(leader).role.equals("NONE"), "the partition waits for consent");
+        scenario.await("a reply", scenario.client.client().electUnclean(SimClient.TOPIC)::isDone);
+        assertTrue(scenario.client.seekBack(0, 0));
+        scenario.end();
+        followers.forEach(follower -> assertEquals(end, scenario.log(follower).end()));
     }
 
     /** Commits until the replica has a sealed segment. */

@@ -88,7 +88,7 @@ final class DiskFaults implements FaultFamily {
         }
         broker.corruptBatch(partition, offset);
         mirror.rot(offset);
-        mirror.mayBeRestored = offset >= cluster.oracle().model(partition).committedEnd();
+        mirror.mayBeSalvaged = offset >= cluster.oracle().model(partition).committedEnd();
         nemesis.reached("bit rot in a stored batch");
         return true;
     }

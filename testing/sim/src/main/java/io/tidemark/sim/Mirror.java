@@ -30,8 +30,8 @@ final class Mirror {
 
     boolean hasRotted;
 
-    /** Whether an operator may restore the batch with bit rot, because no other replica had to have it. */
-    boolean mayBeRestored;
+    /** Whether an operator may give up the batch with bit rot, because no other replica had to have it. */
+    boolean mayBeSalvaged;
 
     /** Whether the running process has opened the log. */
     boolean isOpen;

@@ -112,28 +112,31 @@ final class Nemesis {
     }
 
     /**
-     * Kills each leader that has bit rot in the only copy of a batch, restores the batch as an operator does from a
-     * backup, and starts the broker. No election replaces such a leader (R7e). Returns whether there was one.
+     * Kills each leader that has bit rot in the only copy of a batch, salvages its log as the manual says, and starts
+     * the broker. The partition then needs an unclean election (R7e). Returns whether there was such a leader.
      */
-    boolean restoreLastCopies() {
-        boolean hasRestored = false;
+    boolean salvageLastCopies() {
+        boolean hasSalvaged = false;
         for (SimBroker broker : cluster.brokers()) {
             for (Mirror mirror : List.copyOf(cluster.oracle().mirrors(broker.id))) {
                 SeenBatch rotten = mirror.rotten;
                 if (rotten != null
-                        && mirror.mayBeRestored
+                        && mirror.mayBeSalvaged
                         && mirror.role.equals("LEADER")
                         && isOnlyCopy(mirror, rotten)) {
-                    cluster.world().trace().line("the operator restores a segment of broker " + broker.id);
+                    cluster.world().trace().line("the operator salvages a log of broker " + broker.id);
                     processes.kill(broker);
-                    // This flips the same bit back.
-                    broker.corruptBatch(mirror.partition, rotten.base());
+                    broker.salvage(mirror.partition);
+                    cluster.oracle().model(mirror.partition).onSalvaged(rotten);
+                    // The log must open with all its other batches.
+                    mirror.rotten = null;
                     processes.startWhenFree(broker);
-                    hasRestored = true;
+                    reached("only copy of a log salvaged");
+                    hasSalvaged = true;
                 }
             }
         }
-        return hasRestored;
+        return hasSalvaged;
     }
 
     private boolean isOnlyCopy(Mirror leader, SeenBatch batch) {

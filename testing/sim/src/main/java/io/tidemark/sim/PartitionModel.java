@@ -45,6 +45,9 @@ final class PartitionModel {
     /** The ids of lost records, by offset. Consumers may still have them buffered. */
     private final Map<Long, Set<Long>> lost = new HashMap<>();
 
+    /** The batches whose records an operator has given up, by their end offsets. */
+    private final Map<Long, SeenBatch> salvaged = new HashMap<>();
+
     /** The latest epoch that started with an unclean election. */
     private int lossEpoch = -1;
 
@@ -207,6 +210,24 @@ final class PartitionModel {
         gone.clear();
         shownEnd = Math.min(shownEnd, end);
         return end;
+    }
+
+    /** The model keeps the batch, but no consumer has to read its records. */
+    void onSalvaged(SeenBatch corrupt) {
+        salvaged.put(corrupt.next(), corrupt);
+        corrupt.ids().forEach(id -> history.record(id).isLost = true);
+    }
+
+    /** Returns the corrupt batch that an empty one replaces exactly, and otherwise the empty one. */
+    SeenBatch beforeSalvage(SeenBatch empty) {
+        SeenBatch corrupt = salvaged.getOrDefault(empty.next(), empty);
+        return corrupt.base() == empty.base() && corrupt.epoch() == empty.epoch() ? corrupt : empty;
+    }
+
+    /** Returns whether the range is a salvaged batch, or the rest of one. */
+    boolean isSalvaged(long fromOffset, long toOffset) {
+        SeenBatch corrupt = salvaged.get(toOffset);
+        return corrupt != null && corrupt.base() <= fromOffset;
     }
 
     boolean wasLost(long offset, long id) {

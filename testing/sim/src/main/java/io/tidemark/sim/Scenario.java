@@ -17,7 +17,7 @@ final class Scenario implements AutoCloseable {
 
     final SimCluster cluster;
     final SimClient client;
-    private final Nemesis nemesis;
+    final Nemesis nemesis;
     private final SimRun run;
     private boolean hasEnded;
 

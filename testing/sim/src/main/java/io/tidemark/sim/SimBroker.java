@@ -11,6 +11,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.log.store.StoreSalvage;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.LaneIdle;
@@ -300,6 +301,10 @@ final class SimBroker {
     @Nullable
     BrokerProcess process() {
         return process;
+    }
+
+    Oracle oracle() {
+        return cluster.oracle();
     }
 
     FaultyFileSystem disk() {
@@ -596,6 +601,13 @@ final class SimBroker {
     /** Flips a bit in a stored batch of the topic under load. The change is visible through mappings. */
     void corruptBatch(int partition, long offset) {
         StoredBatches.corrupt(files, logDirectory(partition), offset);
+    }
+
+    /** Salvages a log of the topic under load, as the command does. The process must be dead. */
+    void salvage(int partition) {
+        FileSystem view = new SimDisk(
+                disk, cluster.world().random(), false, cluster.oracle().sometimes(), restores);
+        StoreSalvage.run(view, logDirectory(partition), false, (checkedBytes, totalBytes) -> {});
     }
 
     /** The process must be dead. */

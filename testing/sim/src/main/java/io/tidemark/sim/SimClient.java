@@ -253,14 +253,11 @@ final class SimClient extends SimProcess {
 
     /** Seeks to an earlier offset. Returns false if nothing was read, or if the run is lossy. */
     boolean seekBack(int partition, long chance) {
-        Consumer current = consumer;
         long position = positionOf(partition);
-        if (current == null || position == 0 || world.parameters().lossy()) {
+        if (consumer == null || position == 0 || world.parameters().lossy()) {
             return false;
         }
-        long offset = chance % position;
-        current.seek(TOPIC, partition, offset);
-        positions.put(partition, offset);
+        seek(partition, chance % position);
         return true;
     }
 
@@ -272,16 +269,22 @@ final class SimClient extends SimProcess {
     }
 
     private void onLossReported(RecordsLostException lost) {
+        if (lost.fromOffset() == positionOf(lost.partition())
+                && cluster.oracle().model(lost.partition()).isSalvaged(lost.fromOffset(), lost.toOffset())) {
+            seek(lost.partition(), lost.toOffset());
+            return;
+        }
         Long from = unreportedLosses.remove(lost.partition());
         if (from == null || lost.fromOffset() > from) {
             throw new SimViolation("I-17", name + " was notified of the wrong loss: expectedFrom=" + from, lost);
         }
         cluster.oracle().sometimes().reached("consumer notified of lost records");
-        positions.put(lost.partition(), lost.fromOffset());
-        Consumer current = consumer;
-        if (current != null) {
-            current.seek(TOPIC, lost.partition(), lost.fromOffset());
-        }
+        seek(lost.partition(), lost.fromOffset());
+    }
+
+    private void seek(int partition, long offset) {
+        positions.put(partition, offset);
+        consumer().seek(TOPIC, partition, offset);
     }
 
     private void onRecord(ConsumedRecord record) {

@@ -256,12 +256,12 @@ final class SimRun {
                 () -> cluster.history().pending() == 0);
         deleteRejectedTopic(cluster);
         // The operator may have to act again: corruption can be detected late, and so can a topic with an unusable
-        // name.
-        for (int i = 0; i < 3 && !cluster.await(PATIENCE_NS, () -> hasConverged(cluster)) && needsHelp(cluster); i++) {
+        // name. An election follows a salvage.
+        for (int i = 0; i < 4 && !cluster.await(PATIENCE_NS, () -> hasConverged(cluster)) && needsHelp(cluster); i++) {
             deleteRejectedTopic(cluster);
             if (cluster.oracle().admin().living().stream().anyMatch(SeenRecord::isHeld)) {
                 RestoreFaults.consent(cluster, nemesis);
-            } else if (!nemesis.restoreLastCopies() && needsUncleanElection(cluster)) {
+            } else if (!nemesis.salvageLastCopies() && needsUncleanElection(cluster)) {
                 electUnclean(cluster);
             }
         }

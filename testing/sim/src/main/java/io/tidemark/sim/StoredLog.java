@@ -180,6 +180,6 @@ final class StoredLog {
         }
         position += size;
         end = batch.next();
-        return batch;
+        return batch.ids().isEmpty() ? broker.oracle().model(partition).beforeSalvage(batch) : batch;
     }
 }

@@ -26,29 +26,6 @@ final class CorruptionScenariosTest {
         scenario.await("all is read again", () -> scenario.client.positionOf(0) == 30);
     }
 
-    // L-04: no follower can copy past the corrupt batch, and only the leader has the records after it.
-    @Test
-    @Setup(minIsr = 1)
-    void shouldKeepTheOnlyCopyOfACorruptTailUntilItIsRestored(Scenario scenario) {
-        SimBroker leader = scenario.leader();
-        List<SimBroker> followers = List.of(scenario.replica(0, leader), scenario.replica(1, leader));
-        scenario.commit(2);
-        followers.forEach(scenario::kill);
-        followers.forEach(follower -> scenario.awaitInSync(follower, false));
-        closeSegment(scenario, leader);
-        scenario.runFor(120 * SECOND_NS);
-        long end = scenario.log(leader).end();
-        scenario.corrupt(leader, 10);
-        followers.forEach(scenario::restart);
-        scenario.runFor(10 * SECOND_NS);
-        followers.forEach(follower -> assertTrue(scenario.log(follower).end() <= 10));
-        // Otherwise the scenario's end kills the leader, whose recovery takes the log offline.
-        scenario.log(leader).threatened = false;
-        scenario.log(leader).mayBeRestored = true;
-        scenario.end();
-        followers.forEach(follower -> assertEquals(end, scenario.log(follower).end()));
-    }
-
     // ST-34: an empty follower needs a batch that is corrupt on the leader.
     @Test
     void shouldFailOverWhenAFollowerFetchesACorruptBatch(Scenario scenario) {
