@@ -111,7 +111,7 @@ final class RestoreFaults implements FaultFamily {
     /** Compaction can remove every batch that distinguishes a lagging replica from a second history (R39). */
     private static boolean mayLackSamples(Entry state) {
         return state.key().path().startsWith("/brokers/topics/" + CompactionWorkload.TOPIC + "/")
-                && RollbackRun.canSplit(SeenRecord.parse(state.valueText()));
+                && SeenRecord.parse(state.valueText()).canSplit();
     }
 
     private static void requireReason(SimCluster cluster, Nemesis nemesis, String reason) {

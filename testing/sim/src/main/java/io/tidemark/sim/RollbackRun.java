@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -29,6 +30,9 @@ final class RollbackRun {
     /** The topics whose min ISR or replicas have changed, so that the reporting brokers may know other ones. */
     private final Set<RollbackTopic> changed = new HashSet<>();
 
+    /** The topics for which the brokers cannot rule out a loss, because of their logs or their last ISR. */
+    private final Set<RollbackTopic> doubtful = new HashSet<>();
+
     private final Set<Integer> lostPower = new TreeSet<>();
     private final List<SimBroker> absent = new ArrayList<>();
     private SteppedClient client;
@@ -41,9 +45,9 @@ final class RollbackRun {
         this.client = scenario.client.client();
     }
 
-    static void check(long seed) {
+    static void check(long seed, boolean traces) {
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed7702L);
-        try (Scenario scenario = new Scenario(Parameters.plain(random.nextInt(3, 6), 1, 3, 2), seed)) {
+        try (Scenario scenario = new Scenario(Parameters.plain(random.nextInt(3, 6), 1, 3, 2), seed, traces)) {
             new RollbackRun(scenario, random).play();
         }
     }
@@ -71,14 +75,21 @@ final class RollbackRun {
         Set<String> kept = new TreeSet<>();
         before.forEach((topic, state) -> checkResumed(topic, state, kept));
         if (random.nextInt(4) == 0) {
+            topics.stream().filter(this::dependsOnOneReplica).forEach(doubtful::add);
             RestoreScenarios.restoreRunningCluster(scenario, backup);
             awaitRepair();
         }
         bringBack();
         // A power failure can remove the only directory of a new topic.
-        topics.subList(3, topics.size()).removeIf(topic -> !topic.exists() && !lostPower.isEmpty());
+        topics.subList(3, topics.size())
+                .removeIf(topic -> !topic.exists()
+                        && lostPower.containsAll(
+                                Objects.requireNonNull(before.get(topic)).assignment()));
         for (RollbackTopic topic : topics) {
-            Set<String> lost = topic.check();
+            // Nothing shows where two histories have parted if one has lost its records in a power failure (R39).
+            boolean mayLackEvidence =
+                    hasSecondHistory && topic.exists() && topic.state().canSplit() && powerFailures(topic.state()) > 0;
+            Set<String> lost = topic.check(mayLackEvidence);
             demand("C-10", Collections.disjoint(lost, kept), "a resumed history stays: " + topic);
             boolean needsStray = !lost.isEmpty() && lostPower.isEmpty();
             demand("C-10", !needsStray || cluster.await(10 * SECOND_NS, topic::hasStray), "a stray log of " + topic);
@@ -179,7 +190,6 @@ final class RollbackRun {
         int repairs = cluster.oracle().repairs().repairs();
         BooleanSupplier hasEnded = () -> cluster.oracle().repairs().repairs() > repairs;
         if (!cluster.await(3 * SECOND_NS, () -> isFenced() || hasEnded.getAsBoolean())) {
-
             RestoreFaults.begin(cluster);
         }
         cluster.await(25 * SECOND_NS, hasEnded);
@@ -188,25 +198,28 @@ final class RollbackRun {
 
     /** A partition with enough replicas must resume, and keep what it acknowledges from then on. */
     private void checkResumed(RollbackTopic topic, SeenRecord state, Set<String> kept) {
-        long doubtful = state.assignment().stream()
+        long missing = state.assignment().stream()
                 .filter(broker -> lostPower.contains(broker) || absent.contains(cluster.broker(broker)))
                 .count();
         // A replica outside the ISR may not know the topic, and then counts as damaged.
         boolean isKnown = topics.indexOf(topic) < 3
                 || state.isr().size() == state.assignment().size();
 
-        if (doubtful >= state.minIsr() || !isKnown || canSplit(state) || changed.contains(topic)) {
+        if (missing >= state.minIsr() || !isKnown || changed.contains(topic)) {
             return;
         }
         // A broker that has returned during the repair may be late for it.
         cluster.await(
                 10 * SECOND_NS, () -> running().stream().allMatch(each -> absent.contains(each) || isRegistered(each)));
-        if (hasSecondHistory && doubtful > 0 && topic.stateText().contains("that may be committed")) {
-            // Only the absent replica knows which of two conflicting tails it has helped to commit.
+        // An absent replica may have helped to commit either of two conflicting tails.
+        List<SimBroker> reporting = cluster.brokers().stream()
+                .filter(each -> !absent.contains(each))
+                .toList();
+        if (topic.isHeld() && (state.canSplit() || (hasSecondHistory && missing > 0)) && topic.hasConflict(reporting)) {
             return;
         }
         demand("L-20", !isFenced() && topic.exists() && !topic.isHeld(), "resumes without " + absent + ": " + topic);
-        if (state.assignment().size() - doubtful >= state.minIsr()) {
+        if (state.assignment().size() - missing >= state.minIsr()) {
             topic.commit(client);
             kept.addAll(topic.acknowledged.keySet());
         }
@@ -229,10 +242,13 @@ final class RollbackRun {
         scenario.await("all registrations", () -> cluster.brokers().stream().allMatch(this::isRegistered));
         demand("L-20", wasFenced || cluster.oracle().repairs().repairs() == repairs, "a return needs no fence");
         for (RollbackTopic topic : topics) {
-            if (topic.isHeld()) {
-                demand("L-20", isDoubtful(topic), "resumes without consent: " + topic);
-                RestoreFaults.decide(cluster, Set.of());
+            if (topic.isHeld() && topic.state().canSplit() && topic.hasConflict(cluster.brokers())) {
+                doubtful.add(topic);
             }
+            demand("L-20", !topic.isHeld() || isDoubtful(topic), "resumes without consent: " + topic);
+        }
+        if (topics.stream().anyMatch(RollbackTopic::isHeld)) {
+            RestoreFaults.decide(cluster, Set.of());
         }
     }
 
@@ -246,13 +262,21 @@ final class RollbackRun {
         }
     }
 
+    /** Returns whether acknowledged records may be lost, or the brokers cannot rule that out. */
     private boolean isDoubtful(RollbackTopic topic) {
-        return !lostPower.isEmpty() || changed.contains(topic) || canSplit(topic.state());
+        SeenRecord state = topic.state();
+        return powerFailures(state) >= state.minIsr() || changed.contains(topic) || doubtful.contains(topic);
     }
 
-    /** The uncommitted records of a former leader then look like those of a second history. */
-    static boolean canSplit(SeenRecord state) {
-        return state.assignment().size() >= 2 * state.minIsr();
+    /** A partition that has resumed with one member has not met its min ISR since, so one failure is a risk (R40). */
+    private boolean dependsOnOneReplica(RollbackTopic topic) {
+        return topic.exists()
+                && topic.state().isr().size() + topic.state().elr().size() == 1
+                && powerFailures(topic.state()) > 0;
+    }
+
+    private long powerFailures(SeenRecord state) {
+        return state.assignment().stream().filter(lostPower::contains).count();
     }
 
     private boolean isFenced() {

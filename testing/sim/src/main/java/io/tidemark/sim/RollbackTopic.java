@@ -8,6 +8,7 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.internal.SteppedClient;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -76,10 +77,8 @@ final class RollbackTopic {
             return CompletableFuture.failedFuture(new IllegalStateException("unknown topic: " + name));
         }
         String value = name + "-" + sent++;
-        ProducerConfig config = ProducerConfig.builder()
-                .idempotent(false)
-                .blockTimeout(Duration.ZERO)
-                .build();
+        ProducerConfig config =
+                ProducerConfig.builder().blockTimeout(Duration.ZERO).build();
         return client.producer(config)
                 .send(name, null, value.getBytes(UTF_8))
                 .thenAccept(result -> acknowledged.put(value, result.offset()));
@@ -102,6 +101,14 @@ final class RollbackTopic {
                 && state.isr().size() == state.assignment().size();
     }
 
+    /** Returns whether two of these brokers have different batches at one offset in their files. */
+    boolean hasConflict(List<SimBroker> brokers) {
+        Map<Long, SeenBatch> first = new HashMap<>();
+        return brokers.stream()
+                .flatMap(broker -> broker.batchesOf(name + "-0").stream())
+                .anyMatch(batch -> !batch.isSameAs(first.computeIfAbsent(batch.base(), base -> batch)));
+    }
+
     boolean hasStray() {
         return scenario.cluster.brokers().stream()
                 .flatMap(broker -> broker.logs().stream())
@@ -110,6 +117,10 @@ final class RollbackTopic {
 
     /** Waits for equal replicas, and returns the acknowledged values that they lack. These need a declared loss. */
     Set<String> check() {
+        return check(false);
+    }
+
+    Set<String> check(boolean acceptsAnyOffset) {
         demand("C-10", scenario.cluster.await(30 * SECOND_NS, this::exists), "the topic is kept: " + name);
         demand("L-20", scenario.cluster.await(60 * SECOND_NS, this::isSettled), "a full ISR of " + this);
         boolean areEqual = scenario.cluster.await(10 * SECOND_NS, () -> areOpen() && logs().size() == 1);
@@ -119,7 +130,11 @@ final class RollbackTopic {
         lost.entrySet()
                 .removeIf(ack -> ack.getValue() < log.size()
                         && log.get(ack.getValue().intValue()).equals(ack.getKey()));
-        demand("C-10", lost.isEmpty() || state().lossEpoch() >= 0, "a declared loss of " + lost + " in " + this);
+        SeenRecord state = state();
+        boolean isDeclared = lost.values().stream()
+                .allMatch(offset -> state.lossEpoch() >= 0 && (acceptsAnyOffset || state.lossFrom() <= offset));
+        demand("C-10", isDeclared, "a declared loss of " + lost + " in " + this);
+        demand("I-19", Set.copyOf(log).size() == log.size(), "no duplicates in " + log);
         return lost.keySet();
     }
 

@@ -26,8 +26,12 @@ final class Scenario implements AutoCloseable {
     }
 
     Scenario(Parameters parameters, long seed) {
-        run = new SimRun(seed, parameters, List.of(), false);
-        cluster = new SimCluster(seed, parameters, false);
+        this(parameters, seed, false);
+    }
+
+    Scenario(Parameters parameters, long seed, boolean traces) {
+        run = new SimRun(seed, parameters, List.of(), traces);
+        cluster = new SimCluster(seed, parameters, traces);
         nemesis = new Nemesis(cluster, seed);
         run.start(cluster);
         client = cluster.clients().get(0);

@@ -135,6 +135,11 @@ record SeenRecord(
                 isHeld);
     }
 
+    /** Returns whether two sets of replicas can commit without each other. */
+    boolean canSplit() {
+        return assignment.size() >= 2 * minIsr;
+    }
+
     /** Returns whether the broker is a current or target replica. */
     boolean isHolder(int broker) {
         return assignment.contains(broker) || target.contains(broker);

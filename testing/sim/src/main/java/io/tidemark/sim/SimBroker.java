@@ -651,6 +651,11 @@ final class SimBroker {
         }
     }
 
+    /** Returns the batches in the files of a log of any topic. The process may be dead. */
+    List<SeenBatch> batchesOf(String log) {
+        return new StoredLog(this, 0, directory.resolve(log)).find(0, Long.MAX_VALUE);
+    }
+
     Path logDirectory(int partition) {
         return directory.resolve(SimClient.TOPIC + "-" + partition);
     }

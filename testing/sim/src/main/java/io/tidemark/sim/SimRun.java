@@ -78,7 +78,7 @@ final class SimRun {
         try {
             play(cluster, nemesis);
             if (nemesis.done().contains(Fault.Kind.ROLL_BACK_STORE)) {
-                RollbackRun.check(seed);
+                RollbackRun.check(seed, traces);
             }
         } catch (SimViolation found) {
             violation = found;

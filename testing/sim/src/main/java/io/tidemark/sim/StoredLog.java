@@ -28,7 +28,7 @@ final class StoredLog {
 
     private final SimBroker broker;
     private final int partition;
-    /** A copy to read instead of the log, or null. */
+    /** A directory to read instead of that of the topic under load, or null. */
     private final @Nullable Path copy;
 
     private final CRC32C checksum = new CRC32C();

@@ -90,7 +90,7 @@ final class RestoreScenariosTest {
     @Test
     @Tag("slow")
     void shouldDeleteNoLogOfAHeldPartition() {
-        assertDoesNotThrow(() -> RollbackRun.check(7), "seed=7");
+        assertDoesNotThrow(() -> RollbackRun.check(7, false), "seed=7");
     }
 
     /** Broker 1 writes the result. */
