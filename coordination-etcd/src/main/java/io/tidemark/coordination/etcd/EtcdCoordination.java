@@ -69,6 +69,18 @@ final class EtcdCoordination implements Coordination {
         this.transactions = new EtcdTransactions(context, requests);
     }
 
+    /** Returns a client that is ready to connect. */
+    static EtcdCoordination open(EtcdAddress address, CoordinationConfig config) {
+        EtcdCoordination client = new EtcdCoordination(address, config);
+        try {
+            client.network.load();
+            return client;
+        } catch (RuntimeException | Error failure) {
+            client.close();
+            throw failure;
+        }
+    }
+
     private <T> EtcdCall<T> startCall(Object operation, boolean write) {
         return context.calls().start(new EtcdCall<T>(context.calls(), operation, write, connection));
     }

@@ -11,6 +11,8 @@ import java.net.URI;
  *
  * <p>The connect timeout bounds connecting to a member, authenticating and a first read; after it the next member is
  * tried. Credentials are an etcd user and password. TLS supports PEM and PKCS12 files.
+ *
+ * <p>The first {@code open} in a JVM loads gRPC, which can take some seconds. It does not connect.
  */
 public final class EtcdCoordinationProvider implements CoordinationProvider {
     /** Creates the provider; called by {@link java.util.ServiceLoader}. */
@@ -29,6 +31,6 @@ public final class EtcdCoordinationProvider implements CoordinationProvider {
                     throw new IllegalArgumentException("etcd supports only password authentication: method="
                             + other.method() + "; use Credentials.password");
                 });
-        return new EtcdCoordination(EtcdAddress.parse(uri), config);
+        return EtcdCoordination.open(EtcdAddress.parse(uri), config);
     }
 }

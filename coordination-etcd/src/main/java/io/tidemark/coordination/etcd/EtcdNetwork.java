@@ -1,7 +1,14 @@
 package io.tidemark.coordination.etcd;
 
+import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.RangeRequest;
+import io.etcd.jetcd.api.RangeResponse;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOption;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
@@ -11,15 +18,17 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.spi.ClientLoop;
 import io.tidemark.coordination.thread.Runner;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Creates a client's channels, which share one lazily started network thread. Confined to the loop. */
+/** Creates a client's channels, which share one network thread. Confined to the loop, after {@link #load}. */
 final class EtcdNetwork {
     /** Exceeds a page of {@link SubtreeReader#PAGE_KEYS} values of the maximum size. */
     private static final int REPLY_BYTES_MAX = 128 * 1024 * 1024;
@@ -27,6 +36,8 @@ final class EtcdNetwork {
     private static final long PING_SECONDS = 10;
     /** Large enough for gRPC to disable the idle timeout. */
     private static final long IDLE_DAYS = 365;
+
+    private static final long LOAD_SECONDS_MAX = 60;
 
     private final CoordinationConfig config;
     private final ClientLoop loop;
@@ -39,10 +50,41 @@ final class EtcdNetwork {
         this.config = config;
     }
 
+    /**
+     * Loads and initializes gRPC, which takes seconds of CPU time and would otherwise use up the timeout of the first
+     * request. It sends a request to an unresolved address, which fails before anything reaches the network.
+     */
+    void load() {
+        ManagedChannel channel =
+                channel(NettyChannelBuilder.forAddress(InetSocketAddress.createUnresolved("none", 1)), null);
+        CountDownLatch ended = new CountDownLatch(1);
+        try {
+            ClientCall<RangeRequest, RangeResponse> call =
+                    channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onClose(Status status, Metadata trailers) {
+                            ended.countDown();
+                        }
+                    },
+                    new Metadata());
+            call.sendMessage(RangeRequest.getDefaultInstance());
+            var unused = ended.await(LOAD_SECONDS_MAX, TimeUnit.SECONDS);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
     ManagedChannel channel(EtcdAddress.Member member, @Nullable SslContext tls) {
+        return channel(builderFor(member), tls);
+    }
+
+    private ManagedChannel channel(NettyChannelBuilder builder, @Nullable SslContext tls) {
         long connectMs = config.connectTimeout().toMillis();
-        NettyChannelBuilder builder = builderFor(member)
-                .eventLoopGroup(group())
+        builder.eventLoopGroup(group())
                 .channelType(NioSocketChannel.class)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(connectMs))
                 .maxInboundMessageSize(REPLY_BYTES_MAX)

@@ -66,7 +66,7 @@ final class StoreSwap implements CoordinationService {
 
     /**
      * A broker's first request to the second service loads that client library, which takes seconds of CPU time. With
-     * all brokers on one busy machine, the request can time out, and that would abort a move.
+     * all brokers on one busy machine, that can outlast the command's wait, and abort a move.
      */
     private void awaitDryRun() {
         for (int run = 1; ; run++) {
