@@ -305,8 +305,12 @@ public interface Admin {
 
     /**
      * Permanently deletes a partition's records below an offset, and waits until all in-sync replicas have done so.
-     * Other replicas follow when they catch up. Disk space is freed in whole segments. If such a replica becomes the
-     * leader before it has caught up, it serves the deleted records again.
+     * Other replicas follow when they catch up. Disk space is freed in whole segments.
+     *
+     * <p>Below min ISR, the leader still deletes the records, which frees a full disk. The call then fails with {@code
+     * NOT_ENOUGH_REPLICAS}, because the records return if a replica that has missed the deletion becomes the leader.
+     * Repeat it when the ISR has recovered. A call that finds nothing to delete succeeds, also below min ISR. An
+     * unclean election can bring deleted records back too.
      *
      * <p>The call is rejected for internal topics, and for topics whose {@code cleanup.policy} is {@code compact}
      * without {@code delete}.

@@ -170,6 +170,27 @@ class LeaderChangeTest {
 
     @Test
     @Tag("slow")
+    void aDeletionBelowMinIsrFailsWithAnErrorThatClientsDoNotRetry() {
+        start(2);
+        cluster.broker(3).close();
+        KafkaFixture.await(
+                "a smaller ISR",
+                () -> cluster.broker(2)
+                        .client()
+                        .admin()
+                        .describeTopic(TOPIC)
+                        .partitions()
+                        .get(0)
+                        .isBelowMinIsr());
+
+        assertError(Errors.NONE, deleteRecords(leader, TOPIC, 0, 2).errorCode());
+        assertError(
+                Errors.UNKNOWN_SERVER_ERROR, deleteRecords(leader, TOPIC, 1, 2).errorCode());
+        assertEquals(1, deleteRecords(leader, TOPIC, 1, 2).lowWatermark());
+    }
+
+    @Test
+    @Tag("slow")
     void deletedRecordsStayDeletedUnderTheNextLeader() {
         start(1);
         int epoch = listOffset(leader, TOPIC, -1, 6).leaderEpoch();

@@ -131,6 +131,7 @@ public final class SteppedClient {
         DeleteRecordsCall call = new DeleteRecordsCall(
                 Objects.requireNonNull(agent.view().topic(topic), topic),
                 partition,
+                0,
                 beforeOffset,
                 context.metadata(),
                 clock.nanoTime() + context.requestTimeoutNs());

@@ -2,6 +2,7 @@ package io.tidemark.kafka.records;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.ClientSession;
@@ -27,12 +28,15 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
 import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Raises log start offsets, and replies once every in-sync replica has done so. As in Kafka, the request's timeout
  * limits only the wait for followers, so it can be 0.
  */
 public final class DeleteRecordsHandler implements ApiHandler<DeleteRecordsRequestData> {
+    private static final Logger LOG = LoggerFactory.getLogger(DeleteRecordsHandler.class);
     private static final long POLL_MS = 20;
     private static final long FOLLOWER_TIMEOUT_MS = 5_000;
     private static final long LEADER_GRACE_NS = TimeUnit.SECONDS.toNanos(15);
@@ -88,6 +92,7 @@ public final class DeleteRecordsHandler implements ApiHandler<DeleteRecordsReque
         private final Set<Integer> confirmed =
                 new HashSet<>(Set.of(broker.config().brokerId()));
         private long beforeOffset;
+        private boolean hasDeleted;
 
         Deletion(
                 PartitionId id,
@@ -120,6 +125,7 @@ public final class DeleteRecordsHandler implements ApiHandler<DeleteRecordsReque
             beforeOffset = reply.beforeOffset();
             result.setLowWatermark(reply.logStartOffset());
             if (reply.logStartOffset() < beforeOffset) {
+                hasDeleted = true;
                 retryUntil(deadlineNs + LEADER_GRACE_NS);
             } else {
                 askNextFollower();
@@ -137,7 +143,7 @@ public final class DeleteRecordsHandler implements ApiHandler<DeleteRecordsReque
                     .findFirst()
                     .orElse(null);
             if (follower == null) {
-                finish(Errors.NONE);
+                finish(hasDeleted ? checkMinIsr(image) : Errors.NONE);
                 return;
             }
             session.sendAsBroker(
@@ -147,6 +153,21 @@ public final class DeleteRecordsHandler implements ApiHandler<DeleteRecordsReque
                     FOLLOWER_TIMEOUT_MS,
                     frame -> onFollowerReply(follower.broker(), frame),
                     () -> retryUntil(deadlineNs));
+        }
+
+        /** The error is not retriable, because a client's own retry would find nothing to delete, and succeed. */
+        private Errors checkMinIsr(ClusterImage image) {
+            if (image.partition(id).map(known -> known.state().hasMinIsr()).orElse(true)) {
+                return Errors.NONE;
+            }
+            LOG.warn(
+                    "A deletion fails, because the records are deleted on fewer replicas than min ISR, and can return"
+                            + " if another replica becomes the leader: topic={}, partition={}, logStartOffset={}; start"
+                            + " the missing brokers, and repeat the deletion when they are in sync",
+                    image.topic(id.topicId()).map(TopicState::name).orElse(""),
+                    id.partition(),
+                    beforeOffset);
+            return Errors.UNKNOWN_SERVER_ERROR;
         }
 
         private void onFollowerReply(int follower, Frame frame) {

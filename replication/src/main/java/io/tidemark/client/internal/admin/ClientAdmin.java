@@ -216,10 +216,11 @@ public final class ClientAdmin implements Admin {
                     + known.partitions().size());
         }
         // An older replica would keep the records, so check the versions before deleting any.
-        context.agent().ask(new DeleteRecordsCall(known, partition, 0, context.metadata(), deadlineNs));
+        final long start =
+                context.agent().ask(new DeleteRecordsCall(known, partition, 0, 0, context.metadata(), deadlineNs));
         try {
             return context.agent()
-                    .ask(new DeleteRecordsCall(known, partition, beforeOffset, context.metadata(), deadlineNs));
+                    .ask(new DeleteRecordsCall(known, partition, start, beforeOffset, context.metadata(), deadlineNs));
         } catch (TidemarkException failure) {
             throw failure.reason() == ErrorCode.OFFSET_OUT_OF_RANGE ? failure : failure.withUnknownOutcome();
         }

@@ -23,11 +23,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Asks the leader to delete records, then polls it and every other ISR member until its log start has moved. With
- * offset 0, this only checks that they all support deletion.
+ * offset 0, this only checks that they all support deletion. Below min ISR, a replica that has not deleted the
+ * records can become the leader, so the call fails once the ISR members have deleted them.
  */
 public final class DeleteRecordsCall extends Call<Long> {
     private final TopicDescription topic;
     private final int partition;
+    private final long startBefore;
     private final Metadata metadata;
     private final Set<Integer> confirmed = new HashSet<>();
     private long beforeOffset;
@@ -35,11 +37,18 @@ public final class DeleteRecordsCall extends Call<Long> {
     private int broker = -1;
     private boolean isLeader;
 
+    /** {@code startBefore} is the log start before any attempt, because the reply to one may get lost. */
     public DeleteRecordsCall(
-            TopicDescription topic, int partition, long beforeOffset, Metadata metadata, long deadlineNs) {
+            TopicDescription topic,
+            int partition,
+            long startBefore,
+            long beforeOffset,
+            Metadata metadata,
+            long deadlineNs) {
         super("deleting records of " + topic.name() + "-" + partition, deadlineNs);
         this.topic = topic;
         this.partition = partition;
+        this.startBefore = startBefore;
         this.beforeOffset = beforeOffset;
         this.metadata = metadata;
     }
@@ -61,12 +70,26 @@ public final class DeleteRecordsCall extends Call<Long> {
                 state.isr().stream().filter(id -> !confirmed.contains(id)).toList();
         isLeader = !confirmed.contains(state.leader());
         if (!isLeader && waiting.isEmpty()) {
-            complete(logStartOffset);
+            finish(state);
             return null;
         }
         broker = isLeader ? state.leader() : waiting.get(0);
         final HostPort address = view.address(broker);
         return address == null ? null : connections.connection(address, view.lane(broker, topic.topicId(), partition));
+    }
+
+    private void finish(PartitionDescription state) {
+        if (beforeOffset <= startBefore || !state.isBelowMinIsr()) {
+            complete(logStartOffset);
+            return;
+        }
+        fail(new TidemarkException(
+                ErrorCode.NOT_ENOUGH_REPLICAS,
+                "the records are deleted on fewer replicas than min ISR, and can return if another replica becomes the"
+                        + " leader: topic=" + topic.name() + ", partition=" + partition + ", logStartOffset="
+                        + logStartOffset + ", isr=" + state.isr() + ", minIsr=" + state.minIsr()
+                        + "; start the missing brokers, and repeat the deletion when they are in sync",
+                null));
     }
 
     private @Nullable PartitionDescription state() {
