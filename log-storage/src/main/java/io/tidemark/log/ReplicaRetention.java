@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.clean.ClosedSegments;
 import io.tidemark.log.clean.LogRetention;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
@@ -34,6 +35,7 @@ public final class ReplicaRetention {
     private final LogSegments segments;
     private final ActiveSegment active;
     private final LogRetention retention;
+    private final ClosedSegments closedSegments;
 
     ReplicaRetention(OpenLog log) {
         context = log.owners().context();
@@ -41,6 +43,7 @@ public final class ReplicaRetention {
         segments = log.owners().segments();
         active = log.active();
         retention = log.retention();
+        closedSegments = log.closedSegments();
     }
 
     /**
@@ -49,6 +52,11 @@ public final class ReplicaRetention {
      */
     public boolean mayHaveLostRecords() {
         return status.mayHaveLostRecords();
+    }
+
+    /** Returns the last offset of what the store has reported to {@link LogStore#onCorruption}, or -1. */
+    public long lastCorruptOffset() {
+        return closedSegments.lastCorruptOffset();
     }
 
     /** Returns the size limit of the log's store, or {@link LogConfig#UNLIMITED}. */

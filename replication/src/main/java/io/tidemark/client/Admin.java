@@ -229,6 +229,8 @@ public interface Admin {
 
     /**
      * Moves leadership to each partition's preferred leader, the first assigned replica, if it is live and in sync.
+     * A leader stays if it has older records that the preferred one has deleted for its own size limit or default
+     * retention. The outcome is then {@code NO_CHANGE}, and its message says so.
      *
      * @param topics the topic names; empty for all topics
      * @return an outcome for each partition; if {@code topics} is empty, only for those that had another leader

@@ -155,7 +155,7 @@ public final class AdminCommands {
     private static AdminReply.Result result(PartitionResult one) {
         ErrorCode code = switch (one.outcome()) {
             case DONE -> ErrorCode.NONE;
-            case NO_CHANGE -> ErrorCode.NO_CHANGE;
+            case NO_CHANGE, KEPT -> ErrorCode.NO_CHANGE;
             case REJECTED -> ErrorCode.INVALID_REQUEST;
             case UNKNOWN -> ErrorCode.UNKNOWN_TOPIC;
             case BUSY -> ErrorCode.BACK_PRESSURE;

@@ -120,6 +120,7 @@ final class RequestTargets implements ControlRequests.Host {
                 .fenceReason()
                 .ifPresent(reason -> report.accept("broker " + roles.brokerId() + " is fenced: " + reason));
         controller.metadataProblems().forEach(report);
+        ReplicaNotices.addTo(counters, roles);
         return counters;
     }
 

@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -194,6 +195,15 @@ final class RoleDriver {
             }
         }
         return lanes.caughtUp();
+    }
+
+    /** Visits the replicas whose logs are open and have not failed. */
+    void forEachOnline(BiConsumer<StoredPartition, LogHandle> action) {
+        slots.forEach((id, slot) -> {
+            if (slot.handle != null && !broken.contains(id)) {
+                action.accept(slot.partition, slot.handle);
+            }
+        });
     }
 
     int brokerId() {

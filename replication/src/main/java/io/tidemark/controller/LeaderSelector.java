@@ -39,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Source: KIP-966 (eligible leader replicas, unclean shutdown), KIP-841, KIP-903, KIP-106 (no unclean election).
  */
 public final class LeaderSelector {
+    /** The schema version from which a leader keeps {@link PartitionState#yieldedBy} up to date. */
+    private static final int CHECKS_PREFERRED_SINCE = 6;
+
     private LeaderSelector() {}
 
     /** Replaces a leader that is no longer registered. */
@@ -123,10 +126,26 @@ public final class LeaderSelector {
                     + state.target() + "; wait for it to finish, or cancel it");
         }
         return preferred(state, liveBrokers)
-                .map(PartitionDecision::write)
+                .map(next -> wouldYield(state, liveBrokers) ? keptLeader(name, state) : PartitionDecision.write(next))
                 .orElseGet(() -> PartitionDecision.rejected("the preferred leader is not available: partition=" + name
                         + ", broker=" + broker + ", isr=" + state.isr()
                         + "; start the broker and wait for it to join the ISR"));
+    }
+
+    /** A leader of an earlier release does not withdraw the mark when the records are gone. */
+    private static boolean wouldYield(PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
+        BrokerRegistration leader = liveBrokers.get(state.leader().broker());
+        return state.isPreferredYielding() && leader != null && leader.schemaVersion() >= CHECKS_PREFERRED_SINCE;
+    }
+
+    private static PartitionDecision keptLeader(String name, PartitionState state) {
+        return new PartitionDecision(
+                null,
+                PartitionResult.Outcome.KEPT,
+                "the leader stays, because it has older records that the preferred leader has deleted: partition="
+                        + name + ", leader=" + state.leader().broker() + ", preferred="
+                        + state.assignment().get(0) + "; wait until they expire, or give them up with"
+                        + " 'tidemark topic elect-preferred --delete-older-records'");
     }
 
     /** Handles an operator's request for an unclean election. A leader that reports a corrupt log counts as failed. */

@@ -11,6 +11,8 @@ public record PartitionResult(String topic, int partition, Outcome outcome, Stri
     public enum Outcome {
         DONE,
         NO_CHANGE,
+        /** The leader stays, because the preferred one would hand the partition back (R36). That is no error. */
+        KEPT,
         REJECTED,
         /** There is no such topic or partition. */
         UNKNOWN,

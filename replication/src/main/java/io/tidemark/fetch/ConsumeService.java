@@ -503,8 +503,9 @@ public final class ConsumeService {
             ParkedConsume consume, Requester requester, ServedPartition partition, StorageException cause) {
         if (cause instanceof CorruptLogException corrupt && !partition.log.isFailed()) {
             // Without a replica to take over, a retry cannot succeed, and the rest of the log stays in use.
-            ErrorCode code =
-                    faults.onCorruption(partition, corrupt) ? ErrorCode.STORAGE_ERROR : ErrorCode.CORRUPT_BATCH;
+            ErrorCode code = faults.onCorruption(partition, consume.fetchOffset, corrupt)
+                    ? ErrorCode.STORAGE_ERROR
+                    : ErrorCode.CORRUPT_BATCH;
             String problem = cause instanceof MissingSegmentException ? "a segment is missing" : "a segment is corrupt";
             replyEmpty(consume, requester, partition, code, problem + " on the leader; its log names the offsets");
             return;

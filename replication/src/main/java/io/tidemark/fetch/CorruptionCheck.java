@@ -50,11 +50,13 @@ final class CorruptionCheck {
      * returns false and leaves detection to the receiver. The caller keeps the slice's lease.
      */
     boolean fenceIfCorrupt(ServedPartition partition, LogSlice slice) {
+        long lastOffset = slice.baseOffset();
         try {
             batch.wrap(slice.buffer(), slice.index(), slice.length());
+            lastOffset = Math.min(batch.nextOffset(), slice.nextOffset()) - 1;
             batch.ensureValid();
         } catch (InvalidBatchException e) {
-            return faults.onCorruption(partition, corrupt(partition, slice.baseOffset(), e.getMessage(), e));
+            return report(partition, slice, lastOffset, e);
         }
         return fenceIfWrongEpoch(partition, slice);
     }
@@ -75,8 +77,16 @@ final class CorruptionCheck {
             }
             return false;
         } catch (InvalidBatchException e) {
-            return faults.onCorruption(partition, corrupt(partition, slice.baseOffset(), e.getMessage(), e));
+            return report(partition, slice, slice.baseOffset(), e);
         }
+    }
+
+    /** The log may start inside the corrupt batch. */
+    private boolean report(ServedPartition partition, LogSlice slice, long lastOffset, InvalidBatchException cause) {
+        return faults.onCorruption(
+                partition,
+                Math.max(lastOffset, Math.max(slice.baseOffset(), partition.log.logStartOffset())),
+                corrupt(partition, slice.baseOffset(), cause.getMessage(), cause));
     }
 
     private boolean hasItsEpoch(ServedPartition partition) {

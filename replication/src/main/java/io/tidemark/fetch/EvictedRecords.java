@@ -29,8 +29,34 @@ public final class EvictedRecords {
                 .map(member -> partition.newestFetchOf(member.broker()))
                 .filter(Objects::nonNull)
                 .filter(fetch -> fetch.code == ErrorCode.NONE && keepsAny(partition, fetch))
-                .min(Comparator.comparingLong(fetch -> fetch.logStartOffset))
+                .min(Comparator.comparingLong(fetch -> fetch.kept.logStartOffset))
                 .ifPresent(fetch -> leader.yieldTo(fetch.session.broker, nowNs));
+    }
+
+    /** Tells the leader whether the preferred leader would hand the partition back, by the latter's last fetch. */
+    public static void checkPreferred(ServedPartition partition) {
+        PartitionLeader leader = partition.leader();
+        FetchEntry fetch = leader == null
+                ? null
+                : partition.newestFetchOf(leader.state().assignment().get(0));
+        if (fetch != null && fetch.code == ErrorCode.NONE) {
+            checkPreferred(partition, fetch);
+        }
+    }
+
+    /** Does the same for a new fetch of any follower, so that the write that adds it to the ISR has the result. */
+    static void checkPreferred(ServedPartition partition, FetchEntry fetch) {
+        PartitionLeader leader = partition.leader();
+        if (leader == null
+                || fetch.session.broker != leader.state().assignment().get(0)) {
+            return;
+        }
+        // A follower of an earlier release shows it only by yielding.
+        boolean isLower = fetch.kept.yieldsAboveBytes < 0
+                ? leader.state().yieldedBy().broker() == fetch.session.broker
+                : fetch.kept.yieldsAboveBytes < partition.log.replicaRetention().limitBytes();
+        boolean wouldYield = isLower && partition.log.logStartOffset() < fetch.kept.logStartOffset;
+        leader.onPreferredChecked(fetch.session.incarnation, wouldYield);
     }
 
     /**
@@ -90,9 +116,9 @@ public final class EvictedRecords {
         Eviction eviction = partition.log.replicaRetention().eviction();
         RetentionRules defaults = Objects.requireNonNullElse(fetch.session.defaults, RetentionRules.KEEP_NONE);
         return eviction != null
-                && (fetch.limitBytes > eviction.limitBytes()
+                && (fetch.kept.limitBytes > eviction.limitBytes()
                         || eviction.retention().isExceededBy(defaults))
-                && Math.max(fetch.logStartOffset, eviction.fromOffset())
+                && Math.max(fetch.kept.logStartOffset, eviction.fromOffset())
                         < Math.min(fetch.fetchOffset, partition.log.logStartOffset());
     }
 }

@@ -19,6 +19,7 @@ final class FetchEntry {
     final PartitionId id;
     final ColdRead cold = new ColdRead();
     final AgeReports ages = new AgeReports();
+    final Kept kept = new Kept();
     final Sent sent = new Sent();
     final Rounds rounds = new Rounds();
     final WindowShare share = new WindowShare();
@@ -33,10 +34,6 @@ final class FetchEntry {
 
     int lastFetchedEpoch;
     long cleanedOffset;
-    long logStartOffset;
-
-    /** The size limit of the follower. Negative before schema version 4. */
-    long limitBytes;
 
     ReplicaStorage storage = ReplicaStorage.WRITABLE;
     boolean armed;
@@ -53,6 +50,14 @@ final class FetchEntry {
     int payloadLength;
     /** Whether the last data sent was so little that the next may use a reply's spare room. */
     boolean isLight = true;
+
+    /** What the follower keeps (R36). The numbers are negative if its schema version lacks them. */
+    static final class Kept {
+        long logStartOffset;
+        long limitBytes;
+        /** See {@link FollowedPartition#yieldsAboveBytes}. */
+        long yieldsAboveBytes;
+    }
 
     /** What {@link PartitionReplies} last told the follower. */
     static final class Sent {
@@ -105,8 +110,9 @@ final class FetchEntry {
             ages.repeatLast();
         }
         hasReaders = listed.hasReaders() == 1;
-        logStartOffset = listed.logStartOffset();
-        limitBytes = listed.limitBytes();
+        kept.logStartOffset = listed.logStartOffset();
+        kept.limitBytes = listed.limitBytes();
+        kept.yieldsAboveBytes = listed.yieldsAboveBytes();
         leaderEpoch = listed.leaderEpoch();
         fetchOffset = listed.fetchOffset();
         lastFetchedEpoch = listed.lastFetchedEpoch();

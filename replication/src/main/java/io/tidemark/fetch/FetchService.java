@@ -319,6 +319,7 @@ public final class FetchService {
                 }
                 return position;
             }
+            EvictedRecords.checkPreferred(partition, entry);
         }
         FetchCheck result = leader.onFollowerFetch(
                 entry.session.broker,
@@ -512,7 +513,7 @@ public final class FetchService {
         } catch (StorageException e) {
             slice.close();
             if (e instanceof CorruptLogException corrupt && !partition.log.isFailed()) {
-                faults.onCorruption(partition, corrupt);
+                faults.onCorruption(partition, entry.readOffset, corrupt);
             } else if (!NoDescriptorException.explains(e)) {
                 faults.onFault(partition, e);
             }

@@ -1,6 +1,8 @@
 package io.tidemark.fetch;
 
 import io.tidemark.log.Log;
+import io.tidemark.log.retention.Eviction;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,7 @@ public final class FollowedPartition {
 
     boolean isDiskFull;
     long reportedCleanedOffset;
+    long reportedLogStart;
     long leaderTombstoneLimit;
     boolean backingOff;
     long backOffUntilNs;
@@ -142,6 +145,20 @@ public final class FollowedPartition {
     /** Returns the tombstone limit in the reply that is being delivered. */
     public long leaderTombstoneLimit() {
         return leaderTombstoneLimit;
+    }
+
+    /**
+     * Returns the size limit above which a leader keeps more than this replica (R36), if it has records below this
+     * replica's log start.
+     *
+     * @param leaderDefaults null if they are unknown
+     */
+    long yieldsAboveBytes(@Nullable RetentionRules leaderDefaults) {
+        Eviction eviction = log.replicaRetention().eviction();
+        if (eviction == null) {
+            return Long.MAX_VALUE;
+        }
+        return leaderDefaults != null && eviction.retention().isExceededBy(leaderDefaults) ? 0 : eviction.limitBytes();
     }
 
     long cleanedOffset() {

@@ -398,9 +398,10 @@ final class LeaderConnection implements ConnectionHandler {
                 && requestedBytes == size.bytes();
     }
 
-    /** An idle partition is not listed in requests, so the leader would not learn its cleaned offset. */
+    /** An idle partition is not listed in requests, so the leader would not learn its cleaned offset and log start. */
     private static void reportIfCleaned(FollowedPartition partition) {
-        if (partition.cleanedOffset() != partition.reportedCleanedOffset) {
+        if (partition.cleanedOffset() != partition.reportedCleanedOffset
+                || partition.log.logStartOffset() != partition.reportedLogStart) {
             partition.refetch();
         }
     }
@@ -480,13 +481,15 @@ final class LeaderConnection implements ConnectionHandler {
         }
     }
 
-    private static void encode(FetchRequestEncoder.PartitionsEncoder entry, FollowedPartition partition, long nowNs) {
+    private void encode(FetchRequestEncoder.PartitionsEncoder entry, FollowedPartition partition, long nowNs) {
         UUID topicId = partition.id.topicId();
         int lastEpoch = LogEpochs.lastBatchEpoch(partition.log);
         long logEndOffset = partition.log.logEndOffset();
         partition.requestedOffset = Math.max(logEndOffset, partition.ahead.deferredEnd);
         partition.ahead.isRequested = partition.requestedOffset > logEndOffset;
         partition.reportedCleanedOffset = partition.cleanedOffset();
+        // Read before the eviction, which is known before it raises the log start.
+        partition.reportedLogStart = partition.log.logStartOffset();
         entry.topicIdHigh(topicId.getMostSignificantBits())
                 .topicIdLow(topicId.getLeastSignificantBits())
                 .partition(partition.id.partition())
@@ -495,7 +498,8 @@ final class LeaderConnection implements ConnectionHandler {
                 .readOffset(partition.requestedOffset)
                 .flushedOffset(partition.log.flushedOffset())
                 .cleanedOffset(partition.reportedCleanedOffset)
-                .logStartOffset(partition.log.logStartOffset())
+                .logStartOffset(partition.reportedLogStart)
+                .yieldsAboveBytes(partition.yieldsAboveBytes(registration == null ? null : registration.retention()))
                 .limitBytes(partition.log.replicaRetention().limitBytes())
                 .diskFull((short) (partition.isDiskFull ? 1 : 0))
                 .hasReaders((short) (partition.reads().onFetch(nowNs) ? 1 : 0))

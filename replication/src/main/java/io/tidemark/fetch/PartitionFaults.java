@@ -9,7 +9,7 @@ public interface PartitionFaults {
     void onFault(ServedPartition partition, Throwable cause);
 
     /** Reports corrupt data. Returns whether the partition will be fenced, which requires another replica. */
-    boolean onCorruption(ServedPartition partition, CorruptLogException cause);
+    boolean onCorruption(ServedPartition partition, long lastOffset, CorruptLogException cause);
 
     /**
      * Called before a log's mapped memory is accessed. The JVM may report a memory fault late, so any log accessed in

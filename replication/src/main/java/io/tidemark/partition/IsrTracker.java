@@ -40,6 +40,10 @@ final class IsrTracker {
     private boolean registrationsKnown;
     private List<Replica> registrations = List.of();
     private @Nullable Successor successor;
+    /** The preferred leader's process that was checked last, and the result. */
+    private Replica preferred = Replica.NONE;
+
+    private boolean wouldPreferredYield;
     private boolean isDiskFull;
     private boolean pausing;
     private long pauseUntilNs;
@@ -171,6 +175,7 @@ final class IsrTracker {
             // This changes only the partition epoch, which makes a delayed election conflict (R14a).
             next = stored.withIsr(stored.isr(), stored.elr());
         }
+        next = withPreferredCheck(next);
         // During a handover, the state lists the members that are behind. This would clear that list (R14b).
         if (!handover.isActive()) {
             next = accepted.complete(stored, next);
@@ -182,6 +187,31 @@ final class IsrTracker {
             }
         }
         return next;
+    }
+
+    void onPreferredChecked(long incarnation, boolean wouldYield) {
+        int broker = stored.assignment().get(0);
+        if (preferred.broker() != broker || preferred.incarnation() < incarnation) {
+            preferred = new Replica(broker, incarnation);
+        }
+        if (preferred.incarnation() == incarnation) {
+            wouldPreferredYield = wouldYield;
+        }
+    }
+
+    /** Adds to a proposal whether an election of the preferred leader would be undone (R36), if that has changed. */
+    private @Nullable PartitionState withPreferredCheck(@Nullable PartitionState next) {
+        if (!wouldPreferredYield && stored.yieldedBy().isNone()) {
+            return next;
+        }
+        PartitionState state = next == null ? stored : next;
+        if (!state.leader().equals(self)
+                || state.isrIncarnation(preferred.broker()) != preferred.incarnation()
+                || preferred.broker() != state.assignment().get(0)
+                || wouldPreferredYield == state.yieldedBy().equals(preferred)) {
+            return next;
+        }
+        return state.withYieldedBy(wouldPreferredYield ? preferred : Replica.NONE, stored.partitionEpoch() + 1);
     }
 
     void pauseForHandover(long nowNs) {

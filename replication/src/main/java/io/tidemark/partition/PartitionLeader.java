@@ -259,6 +259,11 @@ public final class PartitionLeader {
                         .toList());
     }
 
+    /** Notes whether a process of the preferred leader would yield to this leader. The next decision stores that. */
+    public void onPreferredChecked(long incarnation, boolean wouldYield) {
+        tracker().onPreferredChecked(incarnation, wouldYield);
+    }
+
     /** Starts or extends the {@link HandoverPause}, and names this member as the leader once it has caught up (R36). */
     public void yieldTo(int broker, long nowNs) {
         tracker().yieldTo(broker, acknowledgedEnd(), nowNs);

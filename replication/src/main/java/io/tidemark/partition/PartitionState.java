@@ -30,8 +30,8 @@ import java.util.function.UnaryOperator;
  * @param controllerEpoch the epoch of the last controller that wrote the state
  * @param target the assignment after the reassignment in progress; empty if there is none
  * @param loss the most recent possible loss of committed records
- * @param yieldedBy the process that has stepped down for this leader because it lacks evicted records (R36), or {@link
- *     Replica#NONE}
+ * @param yieldedBy the process that has stepped down for this leader because it lacks evicted records, or the
+ *     preferred leader's process if it would do so (R36); otherwise {@link Replica#NONE}
  * @param accepted which members lack records of acks LEADER or NONE
  * @param repair the decision of the last repair of the metadata
  */
@@ -171,6 +171,19 @@ public record PartitionState(
         next.leaderEpoch++;
         next.yieldedBy = leader;
         return next.build();
+    }
+
+    /** Takes the partition epoch, so that the change can share a write with another one. */
+    public PartitionState withYieldedBy(Replica process, int newPartitionEpoch) {
+        Draft next = new Draft(this);
+        next.yieldedBy = process;
+        next.partitionEpoch = newPartitionEpoch;
+        return next.build();
+    }
+
+    /** Returns whether the preferred leader is in sync, but would hand the partition back if it were elected. */
+    public boolean isPreferredYielding() {
+        return yieldedBy.broker() == assignment.get(0) && isr.contains(yieldedBy);
     }
 
     /** Bumps the leader epoch, which invalidates all earlier fetches. */

@@ -113,7 +113,7 @@ record LaneLedReplica(
                 return false;
             }
         } catch (StorageException e) {
-            throw report(e);
+            throw report(offset, e);
         }
         cold.reset();
         return true;
@@ -130,13 +130,13 @@ record LaneLedReplica(
             }
             return offset;
         } catch (StorageException e) {
-            throw report(e);
+            throw report(offset, e);
         }
     }
 
-    private StorageException report(StorageException failure) {
+    private StorageException report(long offset, StorageException failure) {
         if (failure instanceof CorruptLogException corruption) {
-            faults.onCorruption(partition.served, corruption);
+            faults.onCorruption(partition.served, offset, corruption);
         } else if (partition.log.isFailed()) {
             faults.fail(partition, failure);
         }

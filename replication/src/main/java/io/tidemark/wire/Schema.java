@@ -164,7 +164,9 @@ public final class Schema {
                                 .since(2)
                                 .fields(1)
                                 .since(4)
-                                .fields(24))
+                                .fields(24)
+                                .since(6)
+                                .fields(8))
                         .group(shape("forgotten", 20).since(1).fields(1))
                         .since(2)
                         .group(shape("confirmed", 28)));

@@ -17,6 +17,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.PartitionState;
+import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,12 +69,13 @@ class UnequalLimitsTest {
         cluster.start(2);
         try (Client client = Client.connect(cluster.addresses());
                 Consumer consumer = client.consumer()) {
-            createTopic(client);
+            createTopic(client, 1, 2);
             write(client, RECORDS);
             Cluster.await("the other leader", () -> state().leader().broker() == 2);
 
-            // The consumer begins while the small broker leads again.
-            client.admin().electPreferred(List.of("events"));
+            assertEquals(
+                    ErrorCode.NO_CHANGE,
+                    client.admin().electPreferred(List.of("events")).get(0).code());
             consumer.assign("events");
             consumer.seekToBeginning();
             List<Long> offsets = new ArrayList<>();
@@ -100,7 +102,7 @@ class UnequalLimitsTest {
         cluster.start(2);
         try (Client client = Client.connect(cluster.addresses());
                 Consumer consumer = client.consumer()) {
-            createTopic(client);
+            createTopic(client, 1, 2);
             write(client, 5);
             Cluster.await(
                     "the commit", () -> consumer.endOffsets(List.of(EVENTS)).get(EVENTS) == 5);
@@ -128,10 +130,10 @@ class UnequalLimitsTest {
 
     @Test
     void shouldKeepAMembersLogUnderALeaderThatKnowsNoEvictedEpoch() throws IOException {
-        cluster.startAll(2);
+        cluster.startAll(3);
         try (Client client = Client.connect(cluster.addresses());
                 Consumer consumer = client.consumer()) {
-            createTopic(client);
+            createTopic(client, 1, 3, 2);
             write(client, 5);
             cluster.close(1);
             cluster.start(1, config -> config.retentionAge(Duration.ZERO));
@@ -142,8 +144,9 @@ class UnequalLimitsTest {
             cluster.start(1);
             cluster.awaitSettled("events");
 
-            client.admin().electPreferred(List.of("events"));
-            Cluster.await("the handover", () -> state().yieldedBy().broker() == 1);
+            // The stopping leader hands the partition to the first replica.
+            cluster.close(3);
+            Cluster.await("the handover", () -> state().leader().broker() == 2);
             assertEquals(0, consumer.beginningOffsets(List.of(EVENTS)).get(EVENTS));
         }
     }
@@ -152,10 +155,10 @@ class UnequalLimitsTest {
         return cluster.state("events", 0);
     }
 
-    private static void createTopic(Client client) {
+    private static void createTopic(Client client, Integer... replicas) {
         client.admin()
                 .createTopic(NewTopic.builder("events")
-                        .assignment(List.of(List.of(1, 2)))
+                        .assignment(List.of(List.of(replicas)))
                         .minIsr(1)
                         .setting("segment.bytes", "65536")
                         .build());

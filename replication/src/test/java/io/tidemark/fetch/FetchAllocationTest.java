@@ -270,7 +270,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
     }
 
     @Override
-    public boolean onCorruption(ServedPartition corrupt, CorruptLogException cause) {
+    public boolean onCorruption(ServedPartition corrupt, long lastOffset, CorruptLogException cause) {
         throw new AssertionError(cause);
     }
 

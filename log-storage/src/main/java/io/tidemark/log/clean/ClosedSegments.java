@@ -33,6 +33,7 @@ public final class ClosedSegments {
     private long unreadOffset;
 
     private volatile @Nullable Runnable report;
+    private volatile long lastCorruptOffset = BatchDescriptor.NO_OFFSET;
 
     /** {@code scannedBytes} tells how much of the log its recovery has read. */
     public ClosedSegments(LogOwners owners, long scannedBytes, Predicate<CorruptLogException> mustFail) {
@@ -110,11 +111,21 @@ public final class ClosedSegments {
                         && (before.epoch() == BatchDescriptor.NO_EPOCH || before.endOffset() <= lastOffset));
     }
 
+    /** Reports what a scrubber has found, or moves it on if that is deleted. Returns whether it was reported. */
+    public boolean failUnlessDeleted(SegmentScrubber scrubber, CorruptLogException corruption) {
+        final long lastOffset = Math.max(scrubber.lastCorruptOffset(), segments.startOffset());
+        if (skipDeleted(scrubber)) {
+            return false;
+        }
+        fail(scrubber.segment(), lastOffset, corruption, () -> failUnlessDeleted(scrubber, corruption));
+        return true;
+    }
+
     /**
      * Moves a scrubber that has found corruption to the log start. Returns false if the corruption is not wholly in
      * deleted records, or keeps readers from finding the log start.
      */
-    public boolean skipDeleted(SegmentScrubber scrubber) {
+    private boolean skipDeleted(SegmentScrubber scrubber) {
         final long start = segments.view().startOffset();
         final Segment segment = scrubber.segment();
         if (scrubber.endOffset() <= start) {
@@ -168,20 +179,41 @@ public final class ClosedSegments {
         return missing;
     }
 
+    /** Reports corruption that may reach to the end of a segment. */
+    public void fail(Segment segment, CorruptLogException corruption) {
+        fail(segment, lastOffsetOf(segment), corruption, () -> fail(segment, corruption));
+    }
+
     /**
      * Fails the log if the listener agrees. Ignored if the segment was deleted or truncated, or the log closed, during
      * the scrub, because files change before the view does.
      */
-    public void fail(Segment segment, CorruptLogException corruption) {
+    private void fail(Segment segment, long lastOffset, CorruptLogException corruption, Runnable repetition) {
         // Files are changed under this lock, which is held until the view is updated.
         synchronized (status.flushLock()) {
-            if (holds(segment) && mustFail.test(corruption)) {
+            if (holds(segment) && mustFail(lastOffset, corruption)) {
                 status.fail("log is corrupt", corruption);
             }
             if (holds(segment) && context.replicaLimits() != null) {
-                report = () -> fail(segment, corruption);
+                report = repetition;
             }
         }
+    }
+
+    /** Tells the listener of corruption that ends at an offset, and returns whether the log must fail. */
+    public boolean mustFail(long lastOffset, CorruptLogException corruption) {
+        lastCorruptOffset = Math.max(lastCorruptOffset, lastOffset);
+        return mustFail.test(corruption);
+    }
+
+    public long lastOffsetOf(Segment segment) {
+        final LogView view = segments.view();
+        return view.endOf(view.floor(segment.baseOffset()), view.endOffset()) - 1;
+    }
+
+    /** Returns the highest offset that was reported as corrupt, or -1. Any thread may call this. */
+    public long lastCorruptOffset() {
+        return lastCorruptOffset;
     }
 
     /** Repeats the last report to a broker, which drops it while it is overloaded or has yet to serve the log. */

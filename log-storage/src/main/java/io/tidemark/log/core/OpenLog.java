@@ -299,7 +299,7 @@ public final class OpenLog implements SizeLimit.Counted {
         }
         files.check(nowMs);
         final Segment gone = status.isFailed() ? null : files.findMissing(closedSegmentsMax);
-        if (gone != null && listener.mustFail(this, LogFileCheck.missing(gone))) {
+        if (gone != null && closedSegments.mustFail(closedSegments.lastOffsetOf(gone), LogFileCheck.missing(gone))) {
             status.failInBackground("log is corrupt", LogFileCheck.missing(gone));
         }
     }

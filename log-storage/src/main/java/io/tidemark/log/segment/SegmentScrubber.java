@@ -75,6 +75,11 @@ public final class SegmentScrubber {
         return nextOffset;
     }
 
+    /** The last offset of the batch that failed the check, or its first offset if the header is invalid. */
+    public long lastCorruptOffset() {
+        return checkedTo > position ? batchLastOffset : nextOffset;
+    }
+
     /** The base offset of the next segment, or the log end when the check began. */
     public long endOffset() {
         return endOffset;

@@ -203,8 +203,7 @@ public final class StoreScrubber {
                 final byte[] piece = budgets.takeScrubBuffer();
                 final CorruptLogException corruption = scrubber.next(piece);
                 budgets.giveBack(piece);
-                if (corruption != null && !reading.log.skipDeleted(scrubber)) {
-                    reading.log.fail(scrubber.segment(), corruption);
+                if (corruption != null && reading.log.failUnlessDeleted(scrubber, corruption)) {
                     isFinished = true;
                 } else if (scrubber.isAtSealedEnd()) {
                     reading.log.checkNoneMissing(scrubber.segment(), scrubber.nextOffset(), scrubber.endOffset());

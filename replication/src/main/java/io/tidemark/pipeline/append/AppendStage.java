@@ -87,7 +87,8 @@ public final class AppendStage {
             // At most one lane owns the log.
             partitions.forEach(partition -> {
                 if (partition.log.equals(event.command.log())) {
-                    faults.onCorruption(partition.served, corruption);
+                    long lastOffset = partition.log.replicaRetention().lastCorruptOffset();
+                    faults.onCorruption(partition.served, lastOffset, corruption);
                 }
             });
         }

@@ -50,11 +50,16 @@ public final class LaneFaults implements PartitionFaults {
     }
 
     @Override
-    public boolean onCorruption(ServedPartition served, CorruptLogException cause) {
+    public boolean onCorruption(ServedPartition served, long lastOffset, CorruptLogException cause) {
         LanePartition partition = (LanePartition) served.owner();
-        if (partition.faults.noteCorruption(cause)) {
+        if (lastOffset < partition.log.logStartOffset()) {
+            return partition.append.hasFailed();
+        }
+        if (!partition.handle.isCorrupt()) {
+            partition.faults.setCorruption(cause);
             LaneCounters.add(counters.logCorruptions(), 1);
         }
+        partition.handle.gauge().onCorruption(lastOffset);
         if (partition.append.hasFailed() || failIfReplaceable(partition)) {
             return true;
         }
@@ -88,7 +93,7 @@ public final class LaneFaults implements PartitionFaults {
      * replica without a running leader, which may become that one.
      */
     private boolean failIfReplaceable(LanePartition partition) {
-        CorruptLogException cause = partition.faults.corruption();
+        CorruptLogException cause = partition.handle.isCorrupt() ? partition.faults.corruption() : null;
         PartitionState state = partition.progress.state();
         if (cause == null || state == null || !isReplaceable(partition.progress.role(), state)) {
             return false;

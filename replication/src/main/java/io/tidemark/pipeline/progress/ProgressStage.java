@@ -162,6 +162,7 @@ public final class ProgressStage {
             for (int i = 0; i < leading.size(); i++) {
                 PartitionLeader leader = leading.get(i).progress.leader();
                 if (leader != null) {
+                    EvictedRecords.checkPreferred(leading.get(i).served);
                     leader.tick(nowNs);
                     EvictedRecords.yieldLeadership(leading.get(i).served, nowNs);
                     if (leading.get(i).served.advanceTombstoneLimit(leader.state())) {

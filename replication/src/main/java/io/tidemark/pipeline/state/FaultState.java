@@ -12,13 +12,8 @@ public final class FaultState {
     private volatile @Nullable InvariantException violation;
     private boolean isTouched;
 
-    /** Keeps the first corruption that was found in the log, and returns whether this is that one. */
-    public boolean noteCorruption(CorruptLogException cause) {
-        if (corruption != null) {
-            return false;
-        }
+    public void setCorruption(CorruptLogException cause) {
         corruption = cause;
-        return true;
     }
 
     /** Counts a corrupt read of the only in-sync replica, and returns the count. */

@@ -15,4 +15,9 @@ public record LogHandle(
     public LogHandle(Log log, ProducerTable producers, long highWatermarkHint, PartitionGauge gauge) {
         this(log, producers, highWatermarkHint, gauge, new AppendSettings(log.config()));
     }
+
+    /** Returns whether corruption was found in records that the log still has. Any thread may call this. */
+    public boolean isCorrupt() {
+        return gauge.lastCorruptOffset() >= log.logStartOffset();
+    }
 }

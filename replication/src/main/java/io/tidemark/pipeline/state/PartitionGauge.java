@@ -20,6 +20,7 @@ public final class PartitionGauge implements ReplicaLimits {
     private volatile long stableOffset = Long.MAX_VALUE;
 
     private volatile long deletingBefore = -1;
+    private volatile long lastCorruptOffset = -1;
     private volatile long oldestTransactionNs;
     private volatile int leaderEpoch = -1;
     private volatile PartitionRole role = PartitionRole.NONE;
@@ -82,6 +83,15 @@ public final class PartitionGauge implements ReplicaLimits {
     /** Lets deletion pass the transactions that begin below an offset. */
     public void deletingBefore(long offset) {
         deletingBefore = Math.max(deletingBefore, offset);
+    }
+
+    public void onCorruption(long lastOffset) {
+        lastCorruptOffset = Math.max(lastCorruptOffset, lastOffset);
+    }
+
+    /** Returns the highest offset that was found to be corrupt since the log was opened, or -1. */
+    public long lastCorruptOffset() {
+        return lastCorruptOffset;
     }
 
     public void stableOffset(long offset) {

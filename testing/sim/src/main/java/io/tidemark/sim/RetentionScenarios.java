@@ -11,7 +11,7 @@ final class RetentionScenarios {
     private static final BrokerLimits SMALL = BrokerLimits.ofSize(100_000);
     private static final BrokerLimits SHORT = BrokerLimits.ofAge(5_000);
 
-    // D-15: the preferred leader has a limit. It also leads again after a restart without that limit.
+    // D-15: the preferred leader has a limit. After a restart without that limit, only a failover makes it lead.
     void shouldKeepWhatASmallLeaderEvicts(Scenario scenario) {
         keepWhatALeaderEvicts(scenario, SMALL);
     }
@@ -34,12 +34,16 @@ final class RetentionScenarios {
         demand("L-11", bulk.state().leaderEpoch() == epoch && bulk.isInSync(small), "the rebalance leaves the leader");
 
         limit(scenario, bulk, small, BrokerLimits.USUAL);
-        electPreferred(bulk);
+        requestInVain(bulk);
+        SimBroker failed = bulk.leader();
+        scenario.kill(failed);
+        bulk.await("L-02", "a failover to the preferred leader", () -> bulk.leader() == small);
         // Delays the handover, so that the consumer asks this leader first.
         scenario.cutFromCoordination(small);
         scenario.runFor(SECOND_NS / 10);
         scenario.cluster.world().scheduler().after(SECOND_NS, () -> scenario.healCoordination(small));
         demand("D-15", bulk.firstRead() == 0, "a consumer gets every record");
+        scenario.restart(failed);
         bulk.finish();
     }
 
@@ -76,15 +80,15 @@ final class RetentionScenarios {
         demand("D-15", bulk.firstRead() == 0, "a consumer gets every record");
     }
 
-    // L-10, L-13: a shorter default reaches one broker after the other. The first one yields meanwhile.
+    // L-10, L-13: a shorter default reaches one broker after the other. The first one does not lead meanwhile.
     void shouldApplyANewDefaultOfAllBrokers(Scenario scenario) {
         RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
         SimBroker preferred = bulk.leader();
         bulk.commit(100);
         limit(scenario, bulk, preferred, SHORT);
         bulk.await("L-13", "the eviction", () -> bulk.logStart(preferred) == 100);
-        electPreferred(bulk);
-        bulk.await("D-15", "another leader", () -> bulk.leader() != preferred);
+        scenario.runFor(2 * SECOND_NS);
+        requestInVain(bulk);
 
         SimBroker last = bulk.leader();
         limit(scenario, bulk, scenario.replica(0, preferred, last), SHORT);
@@ -123,13 +127,20 @@ final class RetentionScenarios {
         RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
         SimBroker small = bulk.leader();
         limit(scenario, bulk, small, SMALL);
-        bulk.commit(200);
-        SimBroker complete = bulk.leader();
-        SimBroker empty = scenario.replica(0, small, complete);
-        scenario.cut(complete, empty);
-        scenario.replaceDisk(empty);
-        scenario.runFor(SECOND_NS);
         electPreferred(bulk);
+        SimBroker complete = scenario.replica(0, small);
+        SimBroker empty = scenario.replica(1, small);
+        List.of(small, complete).forEach(other -> scenario.cut(other, empty));
+        scenario.replaceDisk(empty);
+        for (int i = 0; i < 200 && bulk.logStart(small) == 0; i++) {
+            bulk.commit(1);
+        }
+        demand("L-13", bulk.logStart(small) > 0 && bulk.leader() == small, "the leader has evicted records");
+        // Delays the handover, so that the empty replica asks this leader first.
+        scenario.cutFromCoordination(small);
+        scenario.heal(small, empty);
+        scenario.runFor(SECOND_NS);
+        scenario.healCoordination(small);
         bulk.await("D-15", "the handover", () -> bulk.leader() == complete);
 
         scenario.heal(complete, empty);
@@ -265,6 +276,12 @@ final class RetentionScenarios {
                 "L-10",
                 "the preferred leader",
                 () -> bulk.leader().id == bulk.state().assignment().get(0));
+    }
+
+    private static void requestInVain(RetentionWorkload bulk) {
+        int epoch = bulk.state().leaderEpoch();
+        bulk.await("L-02", "the reply", bulk.client.electPreferred(RetentionWorkload.TOPIC)::isDone);
+        demand("L-11", bulk.state().leaderEpoch() == epoch, "no election that would be undone");
     }
 
     private static void alter(RetentionWorkload bulk, String key, String value) {

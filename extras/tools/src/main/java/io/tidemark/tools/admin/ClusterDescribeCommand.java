@@ -6,6 +6,7 @@ import io.tidemark.client.DrainState;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.client.internal.admin.ClusterHealth;
+import io.tidemark.client.internal.admin.ClusterHealth.Severity;
 import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.client.internal.admin.DescribeBrokerCall.Reply;
 import io.tidemark.metadata.Release;
@@ -35,6 +36,12 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
     @Option(names = "--check", description = "Exit with 1 if the cluster is unhealthy.")
     private boolean check;
 
+    @Option(
+            names = "--ignore-corruption",
+            description = "Let --check pass despite corrupt logs, which need an operator. Use it in scripts that wait"
+                    + " for a restarted broker.")
+    private boolean ignoresCorruption;
+
     @Override
     public Integer call() {
         try (Client client = cluster.connect(REPLY_TIMEOUT)) {
@@ -55,7 +62,7 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
                 drained.forEach((broker, state) -> out().println(ClusterPrinter.name(state) + ": broker=" + broker));
                 ClusterPrinter.problems(out(), health);
             }
-            return check && !health.isHealthy() ? 1 : 0;
+            return check && !health.isAtWorst(ignoresCorruption ? Severity.CORRUPTION : Severity.WARNING) ? 1 : 0;
         }
     }
 

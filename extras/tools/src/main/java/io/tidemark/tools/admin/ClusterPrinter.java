@@ -67,9 +67,10 @@ final class ClusterPrinter {
     }
 
     static void problems(PrintStream out, ClusterHealth health) {
-        health.problems()
-                .forEach(problem -> out.println((ClusterHealth.isWarning(problem) ? "warning: " : "unhealthy: ")
-                        + LogText.escapeWhole(problem)));
+        for (ClusterHealth.Problem problem : health.problems()) {
+            String label = problem.severity() == ClusterHealth.Severity.WARNING ? "warning: " : "unhealthy: ";
+            out.println(label + LogText.escapeWhole(problem.text()));
+        }
     }
 
     private static void row(PrintStream out, ClusterReport.Concern concern, ClusterReport.Place place) {
@@ -126,7 +127,7 @@ final class ClusterPrinter {
         json.writeBooleanField("healthy", health.isHealthy());
         json.writeStringField("coordination", health.coordination());
         json.writeArrayFieldStart("problems");
-        for (String problem : health.problems()) {
+        for (String problem : health.texts()) {
             json.writeString(problem);
         }
         json.writeEndArray();

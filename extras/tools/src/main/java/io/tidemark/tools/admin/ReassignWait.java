@@ -5,6 +5,7 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.client.internal.admin.MoveTargets;
 import io.tidemark.log.TopicPartition;
@@ -52,6 +53,10 @@ final class ReassignWait {
             this.leastEpoch = leastEpoch;
         }
 
+        private TopicPartition name() {
+            return new TopicPartition(wanted.topic(), wanted.partition());
+        }
+
         private boolean isOpen() {
             return status == Status.REQUESTED || status == Status.MOVING;
         }
@@ -79,7 +84,8 @@ final class ReassignWait {
     ReassignWait(Terminal terminal, Admin admin) {
         this.terminal = terminal;
         this.admin = admin;
-        targets = new MoveTargets(admin::brokerCounters);
+        targets = new MoveTargets(
+                broker -> ((ClientAdmin) admin).describeBroker(broker).counters());
         for (TopicDescription topic : ClusterReport.allTopics(admin)) {
             for (PartitionDescription partition : topic.partitions()) {
                 epochsBefore.put(new Place(topic.name(), partition.partition()), partition.partitionEpoch());
@@ -89,7 +95,7 @@ final class ReassignWait {
 
     /**
      * Returns whether every move that the controller accepted has completed before the timeout. Ends earlier if
-     * all that remain need a broker that makes no progress.
+     * all that remain need a broker that makes no progress, or a log that is corrupt.
      */
     boolean await(List<PartitionMove> requested, List<PartitionOutcome> outcomes, double seconds) {
         long beganNs = Machine.nanoTime();
@@ -105,6 +111,7 @@ final class ReassignWait {
             }
             Map<Integer, String> stuck = targets.givenUp();
             boolean canProceed = moves.stream()
+                    .filter(move -> !targets.corrupt().containsKey(move.name()))
                     .anyMatch(move -> move.isOpen() && move.behind.stream().noneMatch(stuck::containsKey));
             if (!canProceed || isOver) {
                 if (terminal.isInteractive()) {
@@ -117,6 +124,7 @@ final class ReassignWait {
                                         + ", partition=" + move.wanted.partition() + ", target="
                                         + move.wanted.replicas()));
                 if (open > 0) {
+                    targets.corrupt().values().forEach(terminal.err()::println);
                     stuck.values()
                             .forEach(reason -> terminal.err()
                                     .println(reason + "; its reassignments remain until it recovers, or you"
@@ -155,7 +163,7 @@ final class ReassignWait {
                     PartitionDescription partition = partitions.get(move.wanted.partition());
                     move.observe(partition);
                     if (partition.leader() >= 0 && partition.offlineReason().isEmpty()) {
-                        copying.put(new TopicPartition(move.wanted.topic(), partition.partition()), partition);
+                        copying.put(move.name(), partition);
                     }
                 }
             }

@@ -1,6 +1,7 @@
 package io.tidemark.tools.admin;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.BrokerDescription;
@@ -11,9 +12,11 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.admin.ClusterHealth;
 import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.metadata.Release;
+import io.tidemark.wire.ReplicaNotice;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -95,19 +98,37 @@ class ClusterReportTest {
 
     @Test
     void shouldListEveryProblem() {
+        ClusterHealth health = ClusterHealth.of(report(), Map.of(1, Map.of("broker.failed", 1L)), List.of());
+
+        assertEquals("unknown", health.coordination());
         assertEquals(
-                new ClusterHealth(
-                        "unknown",
-                        List.of(
-                                "a broker has failed: broker=1",
-                                "cannot read a broker's state: broker=2, address=h2:1002",
-                                "a broker is down: broker=3",
-                                "partitions need attention: offline=3",
-                                "partitions need attention: belowMinIsr=1",
-                                "partitions need attention: underReplicated=2",
-                                "topics reject writes with acks ALL: t; start the missing brokers, or lower min.isr"),
-                        List.of()),
-                ClusterHealth.of(report(), Map.of(1, Map.of("broker.failed", 1L)), List.of()));
+                List.of(
+                        "a broker has failed: broker=1",
+                        "cannot read a broker's state: broker=2, address=h2:1002",
+                        "a broker is down: broker=3",
+                        "partitions need attention: offline=3",
+                        "partitions need attention: belowMinIsr=1",
+                        "partitions need attention: underReplicated=2",
+                        "topics reject writes with acks ALL: t; start the missing brokers, or lower min.isr"),
+                health.texts());
+    }
+
+    @Test
+    void shouldPutLagDownToCorruptionOnlyIfTheLeaderHasIt() {
+        List<Integer> both = List.of(1, 2);
+        var partition = new PartitionDescription(
+                0, 1, 11, 0, 0, List.of(1), List.of(), both, 2, NewTopic.Durability.REPLICATED, List.of(), List.of());
+        ClusterReport report =
+                ClusterReport.of(CLUSTER, List.of(new TopicDescription("t", new UUID(0, 1), List.of(partition))));
+
+        for (int broker : both) {
+            Map<Integer, Map<String, Long>> counters = Map.of(1, new HashMap<>(), 2, new HashMap<>());
+            new ReplicaNotice(ReplicaNotice.Kind.CORRUPT, broker, "t", 0, 0, 5).addTo(counters.get(broker));
+            ClusterHealth health = ClusterHealth.of(report, counters, List.of());
+
+            assertFalse(health.isHealthy());
+            assertEquals(broker == 1, health.isAtWorst(ClusterHealth.Severity.CORRUPTION), health.toString());
+        }
     }
 
     @Test
@@ -121,7 +142,7 @@ class ClusterReportTest {
                 + " 1000 on brokers 2; give all brokers the same value";
         ClusterHealth health = ClusterHealth.of(ClusterReport.of(CLUSTER, List.of()), counters, List.of());
 
-        assertEquals(List.of(line), health.problems());
+        assertEquals(List.of(line), health.texts());
         assertTrue(health.isHealthy());
         assertTrue(printed(out -> ClusterPrinter.problems(out, health)).contains("warning: " + line));
     }
@@ -151,7 +172,7 @@ class ClusterReportTest {
         String line = "no leader for t-0, t-1, t-2, t-3, t-4, t-5, t-6, t-7, t-8, t-9 and 1 more: why";
         String field = "\"offlineReason\":\"why\"";
 
-        assertTrue(health.problems().contains(line), health.toString());
+        assertTrue(health.texts().contains(line), health.toString());
         assertTrue(printed(out -> TopicPrinter.table(out, topic)).contains(line));
         assertTrue(printed(out -> TopicPrinter.json(out, topic)).contains(field));
         assertTrue(printed(out -> ClusterPrinter.json(out, report, health, releases(), Map.of()))

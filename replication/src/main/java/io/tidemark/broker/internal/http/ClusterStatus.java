@@ -144,7 +144,7 @@ final class ClusterStatus {
                 .toList();
         List<String> problems =
                 new ArrayList<>(ClusterHealth.of(ClusterReport.of(cluster, described), counters, self.ensemble)
-                        .problems());
+                        .texts());
         if (!self.state.isRunning()) {
             problems.add(0, "Broker " + self.brokerId + " is " + self.state.status() + ": " + self.state.reason());
         }

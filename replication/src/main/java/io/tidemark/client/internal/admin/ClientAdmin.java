@@ -32,6 +32,7 @@ import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
+import io.tidemark.wire.ReplicaNotice;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -432,19 +433,20 @@ public final class ClientAdmin implements Admin {
 
     @Override
     public Map<String, Long> brokerCounters(int brokerId) {
-        return brokerCounters(brokerId, context.requestTimeoutNs());
-    }
-
-    Map<String, Long> brokerCounters(int brokerId, long timeoutNs) {
-        final var call = new DescribeBrokerCall(brokerId, context.metadata(), Deadlines.after(nowNs(), timeoutNs));
         final Map<String, Long> counters =
-                new TreeMap<>(context.agent().ask(call).counters());
-        counters.keySet().removeIf(name -> name.startsWith(AdminSettings.PROBLEM_PREFIX));
+                new TreeMap<>(describeBroker(brokerId).counters());
+        counters.keySet()
+                .removeIf(name -> name.startsWith(AdminSettings.PROBLEM_PREFIX) || ReplicaNotice.isNotice(name));
         return Collections.unmodifiableMap(counters);
     }
 
+    DescribeBrokerCall.Reply describeBroker(int brokerId, long timeoutNs) {
+        return context.agent()
+                .ask(new DescribeBrokerCall(brokerId, context.metadata(), Deadlines.after(nowNs(), timeoutNs)));
+    }
+
     public DescribeBrokerCall.Reply describeBroker(int brokerId) {
-        return context.agent().ask(new DescribeBrokerCall(brokerId, context.metadata(), deadlineNs()));
+        return describeBroker(brokerId, context.requestTimeoutNs());
     }
 
     /** Includes bootstrap brokers that are not registered. */

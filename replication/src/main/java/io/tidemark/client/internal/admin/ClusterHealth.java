@@ -3,6 +3,7 @@ package io.tidemark.client.internal.admin;
 import io.tidemark.client.BrokerDescription;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.wire.AdminSettings;
+import io.tidemark.wire.ReplicaNotice;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,26 +17,36 @@ import java.util.stream.Collectors;
  *
  * @param coordination {@code available} if every broker that reports it has a connected session, {@code unavailable} if
  *     none has, {@code degraded} if some have, or {@code unknown} if none reports it
- * @param problems only {@linkplain #isWarning warnings} if the cluster is healthy
  */
-public record ClusterHealth(String coordination, List<String> problems, List<EnsembleMember> ensemble) {
+public record ClusterHealth(String coordination, List<Problem> problems, List<EnsembleMember> ensemble) {
     private static final int NAMES_MAX = 10;
-    private static final String DEFAULTS_DIFFER = "the brokers' defaults of ";
+
+    /** In rising order. */
+    public enum Severity {
+        /** The cluster is healthy. A rolling restart, which waits for that after each broker, may cause a warning. */
+        WARNING,
+        /** A log is corrupt. Neither waiting nor a restart helps. */
+        CORRUPTION,
+        ERROR
+    }
+
+    /** One line of the verdict. */
+    public record Problem(Severity severity, String text) {}
 
     /** {@code counters} has an entry for each broker that replied. */
     public static ClusterHealth of(
             ClusterReport report, Map<Integer, Map<String, Long>> counters, List<EnsembleMember> ensemble) {
-        List<String> problems = new ArrayList<>();
+        List<Problem> problems = new ArrayList<>();
         counters.values().stream()
                 .flatMap(values -> values.keySet().stream())
                 .filter(name -> name.startsWith(AdminSettings.PROBLEM_PREFIX))
-                .forEach(name -> problems.add(name.substring(AdminSettings.PROBLEM_PREFIX.length())));
+                .forEach(name -> problems.add(error(name.substring(AdminSettings.PROBLEM_PREFIX.length()))));
         for (EnsembleMember member : ensemble) {
             if (member.state().isMissing()) {
-                problems.add("a member of the embedded ZooKeeper is "
+                problems.add(error("a member of the embedded ZooKeeper is "
                         + member.state().name().toLowerCase(Locale.ROOT) + ": member=" + member.id() + ", address="
                         + member.address() + ", members=" + ensemble.size() + ", majority="
-                        + (ensemble.size() / 2 + 1));
+                        + (ensemble.size() / 2 + 1)));
             }
         }
         List<Integer> connected = new ArrayList<>();
@@ -43,10 +54,10 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
         for (BrokerDescription broker : report.cluster().brokers()) {
             Map<String, Long> values = counters.get(broker.id());
             if (values == null) {
-                problems.add("cannot read a broker's state: broker=" + broker.id() + ", address=" + broker.host() + ":"
-                        + broker.port());
+                problems.add(error("cannot read a broker's state: broker=" + broker.id() + ", address=" + broker.host()
+                        + ":" + broker.port()));
             } else if (values.getOrDefault("broker.failed", 0L) > 0) {
-                problems.add("a broker has failed: broker=" + broker.id());
+                problems.add(error("a broker has failed: broker=" + broker.id()));
             } else {
                 Long session = values.get("coordination.connected");
                 if (session != null) {
@@ -54,10 +65,10 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
                 }
                 long broken = values.getOrDefault("replicas.broken", 0L);
                 if (broken > 0) {
-                    problems.add("logs have failed: broker=" + broker.id() + ", replicas=" + broken);
+                    problems.add(error("logs have failed: broker=" + broker.id() + ", replicas=" + broken));
                 }
                 if (values.getOrDefault("certificate.expiry.seconds", 0L) < 0) {
-                    problems.add("a certificate has expired or is not valid yet: broker=" + broker.id());
+                    problems.add(error("a certificate has expired or is not valid yet: broker=" + broker.id()));
                 }
             }
         }
@@ -65,47 +76,102 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
         String absence = report.shares().keySet().containsAll(counters.keySet()) ? "down" : "not registered";
         report.brokers().stream()
                 .filter(id -> !report.shares().containsKey(id))
-                .forEach(id -> problems.add("a broker is " + absence + ": broker=" + id));
+                .forEach(id -> problems.add(error("a broker is " + absence + ": broker=" + id)));
         addDisagreement("retention.ms", counters, problems);
         addDisagreement("retention.bytes", counters, problems);
         if (!report.shares().containsKey(report.cluster().controller())) {
-            problems.add("there is no controller");
+            problems.add(error("there is no controller"));
         }
-        addPartitions(report, problems);
+        addPartitions(report, addNotices(counters, problems), problems);
         if (disconnected.isEmpty()) {
             return new ClusterHealth(connected.isEmpty() ? "unknown" : "available", List.copyOf(problems), ensemble);
         }
         problems.add(
                 0,
-                "no connection to the coordination service: brokers="
+                error("no connection to the coordination service: brokers="
                         + disconnected.stream().map(String::valueOf).collect(Collectors.joining(","))
-                        + "; the state shown may be stale");
+                        + "; the state shown may be stale"));
         return new ClusterHealth(connected.isEmpty() ? "unavailable" : "degraded", List.copyOf(problems), ensemble);
     }
 
-    private static void addPartitions(ClusterReport report, List<String> problems) {
-        report.troubled().forEach((concern, places) -> {
-            if (concern != ClusterReport.Concern.REASSIGNING && !places.isEmpty()) {
-                problems.add("partitions need attention: " + concern.text() + "=" + places.size());
+    /** Returns the notices of corruption. */
+    private static List<ReplicaNotice> addNotices(Map<Integer, Map<String, Long>> counters, List<Problem> problems) {
+        List<ReplicaNotice> corrupt = new ArrayList<>();
+        new TreeMap<>(counters).forEach((broker, values) -> {
+            List<ReplicaNotice> logs = ReplicaNotice.decode(ReplicaNotice.Kind.CORRUPT, broker, values);
+            if (!logs.isEmpty()) {
+                problems.add(new Problem(Severity.CORRUPTION, corruption(logs)));
+                corrupt.addAll(logs);
+            }
+            List<ReplicaNotice> evicted = ReplicaNotice.decode(ReplicaNotice.Kind.EVICTED, broker, values);
+            if (!evicted.isEmpty()) {
+                problems.add(new Problem(
+                        Severity.WARNING,
+                        "a preferred leader does not lead, because it has deleted older records that other replicas"
+                                + " keep: broker=" + broker + ", partitions="
+                                + firstOf(evicted.stream()
+                                        .map(ReplicaNotice::name)
+                                        .toList())
+                                + "; give all brokers the same data.bytes.max and default retention. Then wait until"
+                                + " those records expire, or give them up with"
+                                + " 'tidemark topic elect-preferred --delete-older-records'"));
             }
         });
-        List<String> unwritable =
-                report.troubled().getOrDefault(ClusterReport.Concern.BELOW_MIN_ISR, List.of()).stream()
-                        .map(ClusterReport.Place::topic)
-                        .distinct()
-                        .toList();
-        if (!unwritable.isEmpty()) {
-            problems.add("topics reject writes with acks ALL: " + firstOf(unwritable)
-                    + "; start the missing brokers, or lower min.isr");
+        return corrupt;
+    }
+
+    /** Describes the corrupt logs of one broker. */
+    static String corruption(List<ReplicaNotice> logs) {
+        return "a log is corrupt, and no other replica can replace it: broker="
+                + logs.get(0).broker() + ", partitions="
+                + firstOf(logs.stream()
+                        .map(log -> log.name() + " at offset " + (log.toOffset() - 1))
+                        .toList())
+                + "; start any replica that is down. If none gets in sync, stop this broker, restore the segment or"
+                + " run 'tidemark log salvage DATA_DIR/" + logs.get(0).name() + "', and start it again";
+    }
+
+    private static void addPartitions(ClusterReport report, List<ReplicaNotice> corrupt, List<Problem> problems) {
+        report.troubled().forEach((concern, places) -> {
+            if (concern != ClusterReport.Concern.REASSIGNING && !places.isEmpty()) {
+                problems.add(new Problem(
+                        concern == ClusterReport.Concern.OFFLINE ? Severity.ERROR : severityOfLag(places, corrupt),
+                        "partitions need attention: " + concern.text() + "=" + places.size()));
+            }
+        });
+        List<ClusterReport.Place> below =
+                report.troubled().getOrDefault(ClusterReport.Concern.BELOW_MIN_ISR, List.of());
+        if (!below.isEmpty()) {
+            List<String> topics =
+                    below.stream().map(ClusterReport.Place::topic).distinct().toList();
+            problems.add(new Problem(
+                    severityOfLag(below, corrupt),
+                    "topics reject writes with acks ALL: " + firstOf(topics)
+                            + "; start the missing brokers, or lower min.isr"));
         }
         // Without any registration, each reason would advise to start brokers, also those that have just replied.
         if (!report.shares().isEmpty()) {
-            problems.addAll(offlineLines(report.troubled().getOrDefault(ClusterReport.Concern.OFFLINE, List.of())));
+            offlineLines(report.troubled().getOrDefault(ClusterReport.Concern.OFFLINE, List.of()))
+                    .forEach(line -> problems.add(error(line)));
         }
     }
 
+    /** No follower can copy past a corrupt batch of its leader. */
+    private static Severity severityOfLag(List<ClusterReport.Place> places, List<ReplicaNotice> corrupt) {
+        boolean isExplained = places.stream()
+                .allMatch(place -> corrupt.stream()
+                        .anyMatch(log -> log.topic().equals(place.topic())
+                                && log.partition() == place.partition().partition()
+                                && log.broker() == place.partition().leader()));
+        return isExplained ? Severity.CORRUPTION : Severity.ERROR;
+    }
+
+    private static Problem error(String text) {
+        return new Problem(Severity.ERROR, text);
+    }
+
     /** Brokers up to release 0.6 do not report their defaults. */
-    private static void addDisagreement(String key, Map<Integer, Map<String, Long>> counters, List<String> problems) {
+    private static void addDisagreement(String key, Map<Integer, Map<String, Long>> counters, List<Problem> problems) {
         Map<Long, List<String>> brokers = new TreeMap<>();
         new TreeMap<>(counters).forEach((id, values) -> {
             if (values.containsKey(key)) {
@@ -114,21 +180,26 @@ public record ClusterHealth(String coordination, List<String> problems, List<Ens
             }
         });
         if (brokers.size() > 1) {
-            problems.add(DEFAULTS_DIFFER + key + " differ, so some keep fewer records: "
-                    + brokers.entrySet().stream()
-                            .map(same -> same.getKey() + " on brokers " + firstOf(same.getValue()))
-                            .collect(Collectors.joining("; "))
-                    + "; give all brokers the same value");
+            problems.add(new Problem(
+                    Severity.WARNING,
+                    "the brokers' defaults of " + key + " differ, so some keep fewer records: "
+                            + brokers.entrySet().stream()
+                                    .map(same -> same.getKey() + " on brokers " + firstOf(same.getValue()))
+                                    .collect(Collectors.joining("; "))
+                            + "; give all brokers the same value"));
         }
     }
 
     public boolean isHealthy() {
-        return problems.stream().allMatch(ClusterHealth::isWarning);
+        return isAtWorst(Severity.WARNING);
     }
 
-    /** Defaults differ while they change in a rolling restart, which waits for a healthy cluster after each broker. */
-    public static boolean isWarning(String problem) {
-        return problem.startsWith(DEFAULTS_DIFFER);
+    public boolean isAtWorst(Severity severity) {
+        return problems.stream().allMatch(problem -> problem.severity().compareTo(severity) <= 0);
+    }
+
+    public List<String> texts() {
+        return problems.stream().map(Problem::text).toList();
     }
 
     /** Returns one line for each reason why some of the partitions are offline. */

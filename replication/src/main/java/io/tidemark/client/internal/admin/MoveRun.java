@@ -26,7 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -106,7 +106,8 @@ final class MoveRun {
         this.admin = admin;
         this.goal = goal;
         this.options = options;
-        targets = new MoveTargets(broker -> admin.brokerCounters(broker, PROBE_TIMEOUT_NS));
+        targets = new MoveTargets(
+                broker -> admin.describeBroker(broker, PROBE_TIMEOUT_NS).counters());
         startNs = admin.nowNs();
         unblockedNs = startNs;
     }
@@ -324,8 +325,11 @@ final class MoveRun {
         final List<Integer> down = layout.down(isOffline ? ReassignmentPlan.holders(partition) : target.stream());
         waitingFor.addAll(down);
         final Integer unusable = unusable(partition, target);
+        final String corruption = targets.corrupt().get(name);
         if (isOffline) {
             obstacle = "a partition has no leader to copy from: partition=" + name + "; " + whyOffline(partition, down);
+        } else if (corruption != null) {
+            obstacle = corruption;
         } else if (unusable != null) {
             waitingFor.add(unusable);
             obstacle = "no other broker can take a replica: partition=" + name + "; " + givenUp.get(unusable);
@@ -333,7 +337,7 @@ final class MoveRun {
             obstacle = "a reassignment needs brokers that are down: partition=" + name + ", downBrokers=" + down
                     + "; start them, or drain them too";
         }
-        return isOffline || unusable != null || !down.isEmpty();
+        return isOffline || corruption != null || unusable != null || !down.isEmpty();
     }
 
     /** A broker of an earlier release gives no reason. */
@@ -374,26 +378,35 @@ final class MoveRun {
 
     /** Returns true once every preferred leader that is able to lead does so. */
     private boolean electLeaders(ClusterLayout layout) {
-        final boolean isDone = layout.topics().stream()
+        final List<TopicPartition> away = layout.topics().stream()
                 .filter(topic -> goal.topics().isEmpty() || goal.topics().contains(topic.name()))
-                .flatMap(topic -> topic.partitions().stream())
-                .noneMatch(partition -> {
-                    final int preferred = partition.assignment().get(0);
-                    return partition.leader() != preferred
-                            && !partition.isReassigning()
-                            && partition.isr().contains(preferred)
-                            && layout.running().contains(preferred);
-                });
-        if (!isDone) {
-            obstacle = Stream.concat(
-                            admin.electPreferred(goal.topics()).stream()
-                                    .filter(outcome -> !outcome.isMet())
-                                    .map(PartitionOutcome::message),
-                            Stream.of("the preferred leaders do not keep their leaderships"))
-                    .findFirst()
-                    .orElseThrow();
+                .flatMap(topic -> topic.partitions().stream()
+                        .filter(partition -> mayElectPreferred(partition, layout))
+                        .map(partition -> new TopicPartition(topic.name(), partition.partition())))
+                .toList();
+        if (away.isEmpty()) {
+            return true;
         }
-        return isDone;
+        final List<PartitionOutcome> outcomes = admin.electPreferred(goal.topics());
+        obstacle = outcomes.stream()
+                .filter(outcome -> !outcome.isMet())
+                .map(PartitionOutcome::message)
+                .findFirst()
+                .orElse("the preferred leaders do not keep their leaderships");
+        // A leader that has older records than the preferred one stays.
+        final Set<TopicPartition> unchanged = outcomes.stream()
+                .filter(outcome -> outcome.code() == ErrorCode.NO_CHANGE)
+                .map(outcome -> new TopicPartition(outcome.topic(), outcome.partition()))
+                .collect(Collectors.toSet());
+        return unchanged.containsAll(away);
+    }
+
+    private static boolean mayElectPreferred(PartitionDescription partition, ClusterLayout layout) {
+        final int preferred = partition.assignment().get(0);
+        return partition.leader() != preferred
+                && !partition.isReassigning()
+                && partition.isr().contains(preferred)
+                && layout.running().contains(preferred);
     }
 
     private MoveProgress progress() {

@@ -6,7 +6,9 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.ReplicaNotice;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,9 +40,10 @@ public final class MoveTargets {
     private final IntFunction<Map<String, Long>> counters;
     private final Map<Integer, Progress> progress = new HashMap<>();
     private final Map<Integer, String> givenUp = new TreeMap<>();
+    private final Map<TopicPartition, String> corrupt = new HashMap<>();
     private @Nullable Long probedNs;
 
-    /** The function is like {@link Admin#brokerCounters}. */
+    /** The function is like {@link Admin#brokerCounters}, with the {@linkplain ReplicaNotice notices}. */
     public MoveTargets(IntFunction<Map<String, Long>> counters) {
         this.counters = counters;
     }
@@ -55,6 +58,11 @@ public final class MoveTargets {
     /** Returns the brokers that were given up, each with a message that names it. */
     public Map<Integer, String> givenUp() {
         return new TreeMap<>(givenUp);
+    }
+
+    /** Returns the partitions that no broker can copy because the leader's log is corrupt, each with a message. */
+    public Map<TopicPartition, String> corrupt() {
+        return Collections.unmodifiableMap(corrupt);
     }
 
     /** Gives up those of the brokers whose disk is full. */
@@ -77,10 +85,14 @@ public final class MoveTargets {
         }
         probedNs = nowNs;
         final Map<Integer, Map<TopicPartition, Integer>> leadersByTarget = new TreeMap<>();
-        copying.forEach((name, partition) -> behind(partition)
-                .forEach(broker -> leadersByTarget
-                        .computeIfAbsent(broker, key -> new HashMap<>())
-                        .put(name, partition.leader())));
+        copying.forEach((name, partition) -> {
+            if (!corrupt.containsKey(name)) {
+                behind(partition)
+                        .forEach(broker -> leadersByTarget
+                                .computeIfAbsent(broker, key -> new HashMap<>())
+                                .put(name, partition.leader()));
+            }
+        });
         leadersByTarget.keySet().removeAll(givenUp.keySet());
         progress.keySet().retainAll(leadersByTarget.keySet());
         leadersByTarget.forEach((broker, leaders) -> probe(broker, leaders, nowNs));
@@ -99,19 +111,31 @@ public final class MoveTargets {
                 || (own != null && !own.containsKey(COPIED))
                 || copied != copiedBefore
                 || !partitions.equals(last.partitions())
-                || (!isFull(own) && leaders.stream().anyMatch(this::isDelaying))) {
+                || (!isFull(own) && leaders.stream().anyMatch(leader -> isDelaying(leader, leadersByPartition)))) {
             progress.put(broker, new Progress(partitions, copied, nowNs));
         } else if (nowNs - last.atNs() >= (isFull(own) ? FULL_MAX_NS : STALL_MAX_NS)) {
             giveUp(broker, cause(own, leaders));
         }
     }
 
-    /** Returns whether a leader waits for the throttle, cannot extend an ISR, or does not tell. */
-    private boolean isDelaying(int leader) {
+    /** Returns whether a leader has a corrupt log, waits for the throttle, cannot extend an ISR, or does not tell. */
+    private boolean isDelaying(int leader, Map<TopicPartition, Integer> leadersByPartition) {
         final Map<String, Long> values = read(leader);
         return values == null
+                || findCorrupt(leader, values, leadersByPartition)
                 || values.getOrDefault("throttle.wait.ms", 1L) > 0
                 || values.getOrDefault("coordination.connected", 1L) == 0;
+    }
+
+    private boolean findCorrupt(int leader, Map<String, Long> values, Map<TopicPartition, Integer> leadersByPartition) {
+        final int before = corrupt.size();
+        for (ReplicaNotice notice : ReplicaNotice.decode(ReplicaNotice.Kind.CORRUPT, leader, values)) {
+            final TopicPartition name = new TopicPartition(notice.topic(), notice.partition());
+            if (leadersByPartition.getOrDefault(name, -1) == leader) {
+                corrupt.put(name, "a partition cannot be copied, because " + ClusterHealth.corruption(List.of(notice)));
+            }
+        }
+        return corrupt.size() > before;
     }
 
     private static String cause(@Nullable Map<String, Long> own, List<Integer> leaders) {

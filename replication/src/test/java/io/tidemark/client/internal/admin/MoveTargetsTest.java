@@ -8,6 +8,7 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.ReplicaNotice;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,19 @@ class MoveTargetsTest {
         leader.put("throttle.wait.ms", 5L);
         target.put("disk.low", 1L);
         assertGivenUpAfter(4, "disk is full");
+    }
+
+    @Test
+    void shouldBlameALeadersCorruptLogInsteadOfTheTarget() {
+        new ReplicaNotice(ReplicaNotice.Kind.CORRUPT, 1, "other", 0, 0, 8).addTo(leader);
+        pass(5);
+        assertEquals(Map.of(), targets.corrupt());
+
+        new ReplicaNotice(ReplicaNotice.Kind.CORRUPT, 1, "t", 0, 0, 8).addTo(leader);
+        pass(100);
+        assertEquals(Map.of(), targets.givenUp());
+        assertEquals(COPYING.keySet(), targets.corrupt().keySet());
+        assertTrue(targets.corrupt().toString().contains("broker=1, partitions=t-0 at offset 7"));
     }
 
     @Test
