@@ -325,7 +325,7 @@ final class StoreRepair {
         }
 
         private String obstacle(Plan result) {
-            String flags = Plan.consentFlags(result.missing());
+            String flags = StoreRollback.consentFlags(result.missing());
             if (!result.conflicts().isEmpty()) {
                 return "a decision: " + result.conflicts().get(0) + "; " + advice("--deleted-topic ID " + flags);
             }

@@ -3,6 +3,7 @@ package io.tidemark.controller;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
+import io.tidemark.partition.StoreRollback;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -50,6 +51,9 @@ final class PartitionReassignment {
     /** Starts a reassignment or replaces its target. A target equal to the original assignment cancels it. */
     static PartitionDecision start(
             String name, PartitionState state, List<Integer> target, Map<Integer, BrokerRegistration> liveBrokers) {
+        if (state.repair().isHeld()) {
+            return rejectedWhileHeld(name, state, liveBrokers);
+        }
         Optional<String> problem = problem(name, state, target, liveBrokers);
         if (problem.isPresent()) {
             return PartitionDecision.rejected(problem.get());
@@ -74,6 +78,12 @@ final class PartitionReassignment {
     }
 
     static PartitionDecision cancel(String name, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
+        // Release 0.7 keeps a reassignment only in the state from before the hold.
+        boolean willContinue = state.isReassigning()
+                || state.repair().before().filter(PartitionState::isReassigning).isPresent();
+        if (state.repair().isHeld() && willContinue) {
+            return rejectedWhileHeld(name, state, liveBrokers);
+        }
         if (!state.isReassigning()) {
             return PartitionDecision.noChange("no reassignment is in progress: partition=" + name + ", replicas="
                     + state.assignment() + "; nothing was changed");
@@ -84,6 +94,20 @@ final class PartitionReassignment {
                 new LinkedHashSet<>(state.assignment()),
                 liveBrokers,
                 leader -> state.withReplicas(state.assignment(), List.of(), leader));
+    }
+
+    /** The repair takes the replicas from the newest state before the hold, which only an absent broker may know. */
+    private static PartitionDecision rejectedWhileHeld(
+            String name, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
+        List<Integer> absent = state.isr().stream()
+                .map(Replica::broker)
+                .filter(broker -> !liveBrokers.containsKey(broker))
+                .sorted()
+                .toList();
+        return PartitionDecision.rejected("the replicas cannot change while the partition waits for the repair of the"
+                + " metadata: partition=" + name + ", absentBrokers=" + absent
+                + "; start any stopped broker, or run `tidemark metadata rebuild --live --to URI "
+                + StoreRollback.consentFlags(absent) + "`, and then try again");
     }
 
     /** Drops all other replicas, unless that would take the ISR below its minimum or leave no leader. */

@@ -247,7 +247,7 @@ final class PartitionRebuild {
                 + ", because acknowledged records may be lost: " + String.join(", and ", risks());
         if (isSplit) {
             reason += "; start any stopped broker, or run `tidemark metadata rebuild --live --to URI "
-                    + Plan.consentFlags(absent) + "`";
+                    + StoreRollback.consentFlags(absent) + "`";
         }
         // These brokers will create an empty log.
         Stream<Integer> lacking = replicas().filter(broker -> !logs.containsKey(broker) && !absent.contains(broker));
@@ -273,11 +273,15 @@ final class PartitionRebuild {
         RecordLoss loss = isLoss
                 ? new RecordLoss(leaderEpoch, lossFrom)
                 : served.map(PartitionState::loss).orElse(RecordLoss.NONE);
-        Optional<PartitionState> moving = continued().filter(state -> !outcome.isHeld());
+        List<Integer> adding = continued().map(PartitionState::adding).orElse(List.of());
+        List<Integer> target = continued().map(PartitionState::target).orElse(List.of());
+        List<Integer> holders = outcome.isHeld()
+                ? isr.stream().map(Replica::broker).toList()
+                : replicas().toList();
         return new PartitionState(
-                outcome.isHeld() ? isr.stream().map(Replica::broker).toList() : assignment,
-                moving.map(PartitionState::adding).orElse(List.of()),
-                moving.map(PartitionState::removing).orElse(List.of()),
+                outcome.isHeld() ? without(holders, adding) : assignment,
+                adding,
+                target.isEmpty() ? List.of() : without(holders, target),
                 Replica.NONE,
                 leaderEpoch,
                 nextEpoch(PartitionState::partitionEpoch, 0),
@@ -287,10 +291,14 @@ final class PartitionRebuild {
                 // The leader changes this to FSYNCED once the new ISR has fsynced the log.
                 topic.durability().requiresFsync() ? Durability.FSYNCING : topic.durability(),
                 controllerEpoch,
-                moving.map(PartitionState::target).orElse(List.of()),
+                target,
                 loss,
                 Replica.NONE,
                 AcceptedRecords.NONE,
                 outcome);
+    }
+
+    private static List<Integer> without(List<Integer> brokers, List<Integer> others) {
+        return brokers.stream().filter(broker -> !others.contains(broker)).toList();
     }
 }

@@ -3,11 +3,9 @@ package io.tidemark.rebuild;
 import io.tidemark.coordination.Key;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -46,12 +44,6 @@ public record Plan(
         return last.partitions.isEmpty()
                 ? this
                 : new Plan(last.values, last.partitions, last.warnings, all, conflicts, missing, awaits);
-    }
-
-    /** Returns the flags with which the command gives up these brokers and accepts all risks. */
-    public static String consentFlags(Collection<Integer> brokers) {
-        String ids = brokers.stream().map(String::valueOf).collect(Collectors.joining(","));
-        return (ids.isEmpty() ? "" : "--lost-broker " + ids + " ") + "--accept-data-loss";
     }
 
     /** A rebuilt partition, and the end offset of the log that it continues with. */

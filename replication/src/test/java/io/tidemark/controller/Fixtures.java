@@ -11,6 +11,7 @@ import io.tidemark.partition.Replica;
 import io.tidemark.wire.Schema;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** Broker registrations and partition states for tests. */
@@ -84,6 +85,29 @@ final class Fixtures {
             brokers.put(registration.broker(), registration);
         }
         return brokers;
+    }
+
+    /** Returns the partition as a repair of release 0.7 holds it, which hides any reassignment. */
+    static PartitionState held(PartitionState before) {
+        return new PartitionState(
+                before.assignment(),
+                List.of(),
+                List.of(),
+                Replica.NONE,
+                100_000,
+                100_000,
+                before.assignment().stream()
+                        .map(broker -> new Replica(broker, Replica.LOST))
+                        .toList(),
+                List.of(),
+                before.minIsr(),
+                before.durability(),
+                1,
+                List.of(),
+                RecordLoss.NONE,
+                Replica.NONE,
+                AcceptedRecords.NONE,
+                new RepairOutcome(-1, "the repair waits", false, List.of(), Optional.of(before)));
     }
 
     /** Three replicas on brokers 1, 2, 3, minIsr 2, epoch 4. */

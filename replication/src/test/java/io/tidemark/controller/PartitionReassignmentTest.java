@@ -2,6 +2,7 @@ package io.tidemark.controller;
 
 import static io.tidemark.controller.Fixtures.broker;
 import static io.tidemark.controller.Fixtures.brokers;
+import static io.tidemark.controller.Fixtures.held;
 import static io.tidemark.controller.Fixtures.leaving;
 import static io.tidemark.controller.Fixtures.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -54,6 +55,32 @@ class PartitionReassignmentTest {
         Map<Integer, BrokerRegistration> some = new TreeMap<>(ALL);
         some.remove(broker);
         return some;
+    }
+
+    @Test
+    void shouldRejectEveryTargetWhileARepairHoldsThePartition() {
+        for (List<Integer> target : List.of(List.of(1, 2), List.of(1, 2, 4), List.of(2, 1, 3), List.of(1, 2, 3))) {
+            PartitionDecision decision = PartitionReassignment.start("t-0", held(WHOLE), target, without(3));
+
+            assertEquals(PartitionResult.Outcome.REJECTED, decision.outcome());
+            assertTrue(decision.message().contains("--lost-broker 3 --accept-data-loss"), decision.message());
+        }
+    }
+
+    @Test
+    void shouldRejectTheCancellationOfAReassignmentThatTheRepairWillContinue() {
+        PartitionState hidden = held(started(WHOLE, 1, 2));
+        PartitionState shown = hidden.withReplicas(hidden.assignment(), List.of(1, 2), Replica.NONE);
+
+        assertEquals(
+                PartitionResult.Outcome.REJECTED,
+                PartitionReassignment.cancel("t-0", hidden, ALL).outcome());
+        assertEquals(
+                PartitionResult.Outcome.REJECTED,
+                PartitionReassignment.cancel("t-0", shown, ALL).outcome());
+        assertEquals(
+                PartitionResult.Outcome.NO_CHANGE,
+                PartitionReassignment.cancel("t-0", held(WHOLE), ALL).outcome());
     }
 
     @Test
