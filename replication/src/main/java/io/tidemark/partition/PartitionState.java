@@ -117,6 +117,20 @@ public record PartitionState(
         return isr.size() >= effectiveMinIsr();
     }
 
+    /** Returns the ISR as descriptions show it. A marked entry only keeps a replica's place (R7e, R40). */
+    public List<Replica> unmarkedIsr() {
+        return unmarked(isr);
+    }
+
+    /** Returns the ELR as descriptions show it. */
+    public List<Replica> unmarkedElr() {
+        return unmarked(elr);
+    }
+
+    private static List<Replica> unmarked(List<Replica> members) {
+        return members.stream().filter(member -> !member.isLost()).toList();
+    }
+
     public boolean isInIsr(int broker, long incarnation) {
         return incarnationIn(isr, broker) == incarnation && incarnation >= 0;
     }
@@ -256,6 +270,11 @@ public record PartitionState(
     /** Returns whether the process must leave an election to a member with more acknowledged records (R14b). */
     public boolean isBehind(int broker, long incarnation) {
         return accepted.behind().contains(broker) && entryOf(broker) != incarnation;
+    }
+
+    /** Returns whether a repair holds the partition, or has found no log that it could continue with. */
+    public boolean waitsForRepair() {
+        return repair.isHeld() || isr.isEmpty();
     }
 
     public boolean isReassigning() {

@@ -9,6 +9,8 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
+import io.tidemark.client.PartitionMove;
+import io.tidemark.client.PartitionOutcome;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Key;
@@ -180,6 +182,11 @@ class RestoredStoreTest {
                 () -> health.get().contains("t-0: the repair of the metadata waits for brokers [2]"),
                 health);
         assertTrue(first.health().reason().contains("'tidemark topic describe t'"), first.health()::reason);
+        var admin = first.client().admin();
+        assertEquals(List.of(), admin.describeTopic("t").partitions().get(0).isr());
+        PartitionOutcome move =
+                admin.reassign(List.of(new PartitionMove("t", 0, List.of(1)))).get(0);
+        assertTrue(!move.isMet() && move.message().contains("--lost-broker 2"), move::toString);
         CommandRun run = CommandRun.of(
                 command.replace("ADDRESS", first.address()).replace("URI", uri).split(" ", -1));
         assertEquals(0, run.exitCode(), run.describe());

@@ -130,7 +130,7 @@ public final class BrokerMetrics {
         int underReplicated = 0;
         int underMinIsr = 0;
         for (PartitionState state : led) {
-            underReplicated += state.isr().size() < state.assignment().size() ? 1 : 0;
+            underReplicated += state.unmarkedIsr().size() < state.assignment().size() ? 1 : 0;
             underMinIsr += state.hasMinIsr() ? 0 : 1;
         }
         snapshot.add(MetricName.PARTITIONS_LED, led.size());

@@ -134,14 +134,14 @@ final class MetadataReplies {
                 .partitionEpoch(state.partitionEpoch())
                 .minIsr((short) state.minIsr())
                 .durability(code(state.durability()));
-        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder.IsrEncoder isr =
-                partition.isrCount(state.isr().size());
-        for (Replica replica : state.isr()) {
+        List<Replica> inSync = state.unmarkedIsr();
+        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder.IsrEncoder isr = partition.isrCount(inSync.size());
+        for (Replica replica : inSync) {
             isr.next().broker(replica.broker()).incarnation(replica.incarnation());
         }
-        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder.ElrEncoder elr =
-                partition.elrCount(state.elr().size());
-        for (Replica replica : state.elr()) {
+        List<Replica> eligible = state.unmarkedElr();
+        MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder.ElrEncoder elr = partition.elrCount(eligible.size());
+        for (Replica replica : eligible) {
             elr.next().broker(replica.broker()).incarnation(replica.incarnation());
         }
         MetadataReplyEncoder.TopicsEncoder.PartitionsEncoder.AssignmentEncoder assignment =

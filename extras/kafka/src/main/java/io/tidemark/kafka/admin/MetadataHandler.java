@@ -233,6 +233,6 @@ public final class MetadataHandler implements ApiHandler<MetadataRequestData> {
                 partition.offlineReplicas().add(replica);
             }
         }
-        state.isr().forEach(replica -> partition.isrNodes().add(replica.broker()));
+        state.unmarkedIsr().forEach(replica -> partition.isrNodes().add(replica.broker()));
     }
 }

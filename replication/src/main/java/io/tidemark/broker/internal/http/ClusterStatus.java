@@ -62,7 +62,7 @@ final class ClusterStatus {
                 return Status.OFFLINE;
             } else if (!state.hasMinIsr()) {
                 return Status.BELOW_MIN_ISR;
-            } else if (state.isr().size() < state.assignment().size()) {
+            } else if (state.unmarkedIsr().size() < state.assignment().size()) {
                 return Status.UNDER_REPLICATED;
             }
             return state.isReassigning() ? Status.REASSIGNING : Status.ONLINE;
@@ -159,8 +159,8 @@ final class ClusterStatus {
                 state.leader().incarnation(),
                 state.leaderEpoch(),
                 state.partitionEpoch(),
-                state.isr().stream().map(Replica::broker).toList(),
-                state.elr().stream().map(Replica::broker).toList(),
+                state.unmarkedIsr().stream().map(Replica::broker).toList(),
+                state.unmarkedElr().stream().map(Replica::broker).toList(),
                 state.assignment(),
                 state.minIsr(),
                 state.durability() == Durability.FSYNCED ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED,
@@ -267,7 +267,10 @@ final class ClusterStatus {
         Json.values(
                 json,
                 "isr",
-                partition.state.isr().stream().map(Replica::broker).sorted().toList());
+                partition.state.unmarkedIsr().stream()
+                        .map(Replica::broker)
+                        .sorted()
+                        .toList());
         Json.numberOrNull(json, "highWatermark", sample.highWatermarks().getOrDefault(id, ClusterSample.UNKNOWN));
         Json.numberOrNull(json, "replicaLag", sample.replicaLags().getOrDefault(id, ClusterSample.UNKNOWN));
         Json.numberOrNull(json, "groupLag", groupLags.getOrDefault(id, ClusterSample.UNKNOWN));
