@@ -2,6 +2,7 @@ package io.tidemark.controller;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.GrowthScope;
+import io.tidemark.image.TopicRevisions;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
 import io.tidemark.partition.PartitionId;
@@ -502,11 +503,21 @@ final class TopicRequestHandler {
             initial.add(PartitionState.initial(
                     replicas, isr, inEffect.minIsrOf(replicas.size()), inEffect.durability(), controllerEpoch));
         }
-        TopicChange change = new TopicChange(topic, firstPartition, initial);
+        TopicChange change = new TopicChange(ordered(topic), topic.revision() - 1, firstPartition, initial);
         inFlight.put(requestId, change);
         isGroupsOutdated = true;
         changing.add(topic.name());
         out.storeTopic(requestId, change);
+    }
+
+    /** An absent broker must be able to tell whether the change has replaced its own retention (R41). */
+    private TopicState ordered(TopicState next) {
+        TopicState before = topicsById.get(next.topicId());
+        PartitionChanges.Target all =
+                new PartitionChanges.Target(next.name(), PartitionChanges.ALL_PARTITIONS, List.of());
+        return before != null && statesOf(all).stream().anyMatch(PartitionState::waitsForRepair)
+                ? next.withRevision(TopicRevisions.whileWaiting(before, next.config()))
+                : next;
     }
 
     private List<List<Integer>> place(

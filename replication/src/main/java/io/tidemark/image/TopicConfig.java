@@ -162,6 +162,14 @@ public final class TopicConfig {
         return new TopicConfig(merged, unchanged);
     }
 
+    /** Replaces the named settings with those of another configuration. */
+    public TopicConfig withValuesOf(TopicConfig other, List<String> names) {
+        Map<String, String> changes = new TreeMap<>();
+        names.forEach(name -> changes.put(name, other.asSet.getOrDefault(name, "")));
+        return with(changes)
+                .inheriting(names.stream().filter(other::isInherited).toList());
+    }
+
     /** Marks settings as copies of a broker's defaults, until they are changed. */
     public TopicConfig inheriting(Collection<String> names) {
         Set<String> all = new TreeSet<>(inherited);

@@ -72,6 +72,11 @@ public record TopicState(
                 name, topicId, partitions, replicationFactor, minIsr, durability, revision, newConfig, growth);
     }
 
+    public TopicState withRevision(int newRevision) {
+        return new TopicState(
+                name, topicId, partitions, replicationFactor, minIsr, durability, newRevision, config, growth);
+    }
+
     /** Sets the scope without raising the revision. */
     public TopicState scoped(GrowthScope scope) {
         return new TopicState(

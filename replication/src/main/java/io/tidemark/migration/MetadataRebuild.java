@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>For each partition, only the replicas with the most complete log enter the ISR. Settings and assignments come from
- * the newest copy in the directories or the store. Directories of release 0.1 have no such copy: their topics get
- * unlimited retention, and without a store a broker that was left out cannot be detected. A topic that was deleted
+ * the newest copy in the directories or the store. Directories of release 0.1 have no such copy: without a store, their
+ * topics get unlimited retention, and a broker that was left out cannot be detected. A topic that was deleted
  * while one of its brokers was down returns, unless the store or another directory has recorded the deletion.
  */
 public final class MetadataRebuild {
@@ -221,7 +221,7 @@ public final class MetadataRebuild {
                 partition.id().topicId(),
                 partition.id().partition(),
                 state.assignment(),
-                state.isr().stream().map(Replica::broker).toList(),
+                state.unmarkedIsr().stream().map(Replica::broker).toList(),
                 partition.endOffset(),
                 state.loss().leaderEpoch() == state.leaderEpoch());
     }

@@ -121,7 +121,7 @@ final class Amendment {
             TopicState topic = survey.rebuild(warnings);
             // A new controller would remove states that have no topic.
             changes.put(key, MetadataJson.encode(topic));
-            amendPartitions(survey, topic, 0);
+            addPartitions(survey, topic, 0);
         } else {
             survey.forEachLog((broker, log) -> quarantine(returning, log.id()));
             warnings.add("a topic has been deleted, or another one has taken its name, so broker " + returning
@@ -153,24 +153,31 @@ final class Amendment {
             return;
         }
         TopicState amended = survey.amend(topic, returning);
-        amendPartitions(survey, amended, topic.partitions());
+        addPartitions(survey, amended, topic.partitions());
+        // No partition may resume under the older retention.
         if (!amended.equals(topic)) {
             changes.put(MetadataKeys.topic(topic.name()), MetadataJson.encode(amended));
+        }
+        amendPartitions(survey, amended, topic.partitions());
+    }
+
+    private void addPartitions(TopicSurvey survey, TopicState topic, int first) {
+        for (int number = first; number < topic.partitions(); number++) {
+            decide(topic, new PartitionId(topic.topicId(), number), survey.logsOf(number), Optional.empty());
         }
     }
 
     private void amendPartitions(TopicSurvey survey, TopicState topic, int existing) {
-        for (int number = 0; number < topic.partitions(); number++) {
+        for (int number = 0; number < existing; number++) {
             PartitionId id = new PartitionId(topic.topicId(), number);
             Map<Integer, LogSummary> logs = survey.logsOf(number);
-            PartitionState state = number < existing ? current.state(id).orElse(null) : null;
+            PartitionState state = current.state(id).orElse(null);
             if (state == null) {
                 boolean isUnwritten = !stored.containsKey(MetadataKeys.partitionState(topic.name(), id));
-                if (number >= existing || (isUnwritten && brokers.areLate(survey.brokers()))) {
+                if (isUnwritten && brokers.areLate(survey.brokers())) {
                     decide(topic, id, logs, Optional.empty());
                 }
             } else if (state.repair().isHeld() || (state.isr().isEmpty() && logs.containsKey(returning))) {
-
                 decide(topic, id, logs, Optional.of(state));
             } else if (logs.containsKey(returning) && state.entryOf(returning) <= Replica.LOST) {
                 compare(topic, logs, state);

@@ -19,6 +19,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** The decoded content of the store that is being rebuilt. It may be empty, out of date or partly unreadable. */
@@ -91,6 +92,13 @@ final class StaleMetadata {
 
     Optional<PartitionState> state(PartitionId id) {
         return Optional.ofNullable(states.get(id));
+    }
+
+    /** Returns whether a partition of the topic waits for a repair. */
+    boolean isWaiting(TopicState topic) {
+        return IntStream.range(0, topic.partitions())
+                .mapToObj(number -> states.get(new PartitionId(topic.topicId(), number)))
+                .anyMatch(state -> state != null && state.waitsForRepair());
     }
 
     Map<Integer, Long> incarnations() {

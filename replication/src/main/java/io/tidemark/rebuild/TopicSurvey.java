@@ -5,6 +5,7 @@ import static io.tidemark.rebuild.RebuildPlanner.EPOCH_MARGIN;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.image.Tombstone;
 import io.tidemark.image.TopicConfig;
+import io.tidemark.image.TopicRevisions;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.LogSummary;
@@ -15,8 +16,8 @@ import io.tidemark.partition.Durability;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -25,30 +26,40 @@ import java.util.function.BiConsumer;
 import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Collects the logs of one topic id and derives the topic state from them. Pure. */
 final class TopicSurvey {
-    private static final Map<String, String> KEEP_EVERYTHING =
-            Map.of(TopicConfig.RETENTION_MS, "-1", TopicConfig.RETENTION_BYTES, "-1", TopicConfig.UNCLEAN_ELECTION, "");
+    private static final TopicConfig KEEP_EVERYTHING =
+            new TopicConfig(Map.of(TopicConfig.RETENTION_MS, "-1", TopicConfig.RETENTION_BYTES, "-1"));
+    private static final Comparator<TopicState> BY_REVISION = Comparator.comparingInt(TopicState::revision);
 
     private final String name;
     private final UUID id;
     private final Optional<TopicState> stored;
+    /** Whether a stored partition waits for a repair. The stored revision then follows {@link TopicRevisions}. */
+    private final boolean isWaiting;
+
     private final Map<Integer, Map<Integer, LogSummary>> partitions = new TreeMap<>();
 
-    private TopicSurvey(String name, UUID id, Optional<TopicState> stored) {
+    private TopicSurvey(String name, UUID id, Optional<TopicState> stored, boolean isWaiting) {
         this.name = name;
         this.id = id;
         this.stored = stored;
+        this.isWaiting = isWaiting;
     }
 
     /** Surveys the topics that the store or an inventory has. */
     static Map<UUID, TopicSurvey> all(List<Inventory> inventories, StaleMetadata stale) {
         Map<UUID, TopicSurvey> topics = new TreeMap<>();
-        stale.topics().forEach((id, topic) -> topics.put(id, new TopicSurvey(topic.name(), id, Optional.of(topic))));
+        for (TopicState topic : stale.topics().values()) {
+            UUID id = topic.topicId();
+            topics.put(id, new TopicSurvey(topic.name(), id, Optional.of(topic), stale.isWaiting(topic)));
+        }
         for (Inventory inventory : inventories) {
             for (LogSummary log : inventory.logs()) {
-                topics.computeIfAbsent(log.id().topicId(), id -> new TopicSurvey(log.topic(), id, Optional.empty()))
+                topics.computeIfAbsent(
+                                log.id().topicId(), id -> new TopicSurvey(log.topic(), id, Optional.empty(), false))
                         .add(inventory.brokerId(), log);
             }
         }
@@ -104,25 +115,56 @@ final class TopicSurvey {
                 .map(ReplicaMetadata::topic);
     }
 
-    /** Adds a late broker's further partitions. Its newer settings apply unless the topic was altered since. */
+    /**
+     * Adds a late broker's further partitions. All its newer settings apply if the topic has not changed since the
+     * repair. Otherwise only its retention does.
+     */
     TopicState amend(TopicState current, int late) {
-        TopicState own = saved(broker -> broker == late)
-                .max(Comparator.comparingInt(TopicState::revision))
-                .orElse(null);
-        OptionalInt others =
-                saved(broker -> broker != late).mapToInt(TopicState::revision).max();
+        TopicState own = saved(broker -> broker == late).max(BY_REVISION).orElse(null);
+        TopicState others = saved(broker -> broker != late).max(BY_REVISION).orElse(null);
         if (own == null) {
             return current;
         }
-        boolean isNewer = others.isEmpty()
+        int count = Math.max(own.partitions(), current.partitions());
+        boolean isNewestCopy = others == null || own.revision() > others.revision();
+        boolean replacesAll = others == null
                 ? own.revision() >= current.revision()
-                : own.revision() > others.getAsInt() && current.revision() == others.getAsInt() + EPOCH_MARGIN;
-        if (!isNewer && own.partitions() <= current.partitions()) {
-            return current;
+                : isNewestCopy && current.revision() == others.revision() + EPOCH_MARGIN;
+        if (replacesAll) {
+            return copy(own, count, own.revision() + EPOCH_MARGIN, own.config());
         }
-        TopicState settings = isNewer ? own : current;
-        int revision = isNewer ? own.revision() + EPOCH_MARGIN : current.revision() + 1;
-        return copy(settings, Math.max(own.partitions(), current.partitions()), revision, settings.config());
+        List<String> newer = isNewestCopy ? newerRetention(own, current, others) : List.of();
+        TopicConfig config = current.config().withValuesOf(own.config(), newer);
+        return count == current.partitions() && config.equals(current.config())
+                ? current
+                : copy(current, count, TopicRevisions.merged(current, own), config);
+    }
+
+    /** Returns the settings of retention in which a copy is newer, and that nobody has set since the repair. */
+    private List<String> newerRetention(TopicState copy, TopicState current, @Nullable TopicState repaired) {
+        if (isWaiting) {
+            return TopicRevisions.lead(copy, current) > 0 ? TopicRevisions.RETENTION : List.of();
+        }
+        if (repaired == null) {
+            return List.of();
+        }
+        Map<String, String> before = repaired.config().asSet();
+        Map<String, String> now = current.config().asSet();
+        return TopicRevisions.RETENTION.stream()
+                .filter(setting -> Objects.equals(before.get(setting), now.get(setting)))
+                .toList();
+    }
+
+    /** A broker that has missed a rebuild can also return in the next one, instead of amending it. */
+    private TopicState withLateRetention(TopicState current) {
+        TopicState latest = saved(broker -> true)
+                .max(Comparator.comparingInt(copy -> TopicRevisions.lead(copy, current)))
+                .orElse(current);
+        List<String> newer = latest.isNewerThan(current) ? List.of() : newerRetention(latest, current, null);
+        return newer.isEmpty()
+                ? current
+                : current.configured(current.config().withValuesOf(latest.config(), newer))
+                        .withRevision(TopicRevisions.merged(current, latest));
     }
 
     private TopicState copy(TopicState from, int count, int revision, TopicConfig config) {
@@ -145,18 +187,20 @@ final class TopicSurvey {
                 .reduce(1, Math::max);
         int copies = partitions.values().stream().mapToInt(Map::size).reduce(1, Math::max);
         List<TopicState> saved = saved(broker -> true).toList();
-        TopicState newest = Stream.concat(saved.stream(), stored.stream())
+        TopicState guessed = new TopicState(
+                        name, id, count, copies, TopicCreation.MIN_ISR_DEFAULT, Durability.REPLICATED)
+                .configured(KEEP_EVERYTHING);
+        TopicState newest = Stream.concat(saved.stream(), stored.map(this::withLateRetention).stream())
                 .reduce((a, b) -> b.isNewerThan(a) ? b : a)
-                .orElseGet(() ->
-                        new TopicState(name, id, count, copies, TopicCreation.MIN_ISR_DEFAULT, Durability.REPLICATED));
-        // Guessed settings get no margin, so that a saved copy that is found later replaces them.
+                .orElse(guessed);
+        // Settings without a saved copy get no margin, so that a newer copy that is found later replaces them.
         int revision = saved.stream()
                 .map(copy -> Math.addExact(copy.revision(), EPOCH_MARGIN))
                 .reduce(newest.revision(), Math::max);
-        TopicConfig config = saved.isEmpty() ? newest.config().with(KEEP_EVERYTHING) : newest.config();
-        TopicState topic = copy(newest, Math.max(count, newest.partitions()), revision, config);
+        TopicState topic = copy(newest, Math.max(count, newest.partitions()), revision, newest.config());
         if (saved.isEmpty()) {
-            warnings.add("no data directory has the settings, so retention is unlimited: topic=" + name
+            String result = stored.isPresent() ? "those in the store apply" : "retention is unlimited";
+            warnings.add("no data directory has the settings, so " + result + ": topic=" + name
                     + ", partitions=" + topic.partitions()
                     + ", minIsr=" + topic.minIsr() + ", durability=" + topic.durability()
                     + stored.map(old -> ", settingsInStore=" + old.config().toMap())

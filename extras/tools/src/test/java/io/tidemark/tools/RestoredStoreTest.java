@@ -27,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -196,6 +197,42 @@ class RestoredStoreTest {
 
         assertEquals(registration, first.state().reason());
         assertEquals(List.of("before", "after"), read(first, 2));
+    }
+
+    /** Under the restored retention, broker 2 would delete its records as soon as it opens the log. */
+    @Test
+    @Tag("long")
+    void shouldApplyTheNewerRetentionOfAReturningBrokerAfterOtherChanges() throws IOException {
+        serve("etcd");
+        Broker first = start(1);
+        createTopic(first, "own", 1);
+        Broker second = start(2);
+        var admin = second.client().admin();
+        admin.createTopic(NewTopic.builder("t")
+                .assignment(List.of(List.of(2)))
+                .setting("retention.ms", "1")
+                .build());
+        String clusterId = admin.describeCluster().clusterId();
+        first.close();
+        backUp();
+        admin.alterTopic("t", Map.of("retention.ms", "86400000"));
+        assertEquals(0, send(second, "before"));
+        second.close();
+        restartFrom("backup");
+        rebuild(0, "--cluster-id=" + clusterId);
+        first = start(1);
+        awaitRunning(first);
+        admin = first.client().admin();
+        admin.alterTopic("t", Map.of("segment.ms", "1"));
+        assertEquals("1", admin.describeTopic("t").settings().get("retention.ms"));
+
+        awaitRunning(start(2));
+
+        assertEquals(1, send(first, "after"));
+        assertEquals(List.of("before", "after"), read(first, 2));
+        Map<String, String> settings = admin.describeTopic("t").settings();
+        assertEquals("86400000", settings.get("retention.ms"));
+        assertEquals("1", settings.get("segment.ms"));
     }
 
     @Test

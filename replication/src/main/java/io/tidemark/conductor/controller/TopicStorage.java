@@ -225,7 +225,7 @@ final class TopicStorage {
             }
             return present != null
                     && present.topicId().equals(topic.topicId())
-                    && present.revision() + 1 == topic.revision();
+                    && present.revision() == change.basisRevision();
         }
 
         private void keep(Entry entry) {
