@@ -4,19 +4,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.broker.Broker;
-import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.fixture.Ports;
+import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.tools.CommandRun;
 import io.tidemark.tools.Tidemark;
-import io.tidemark.tools.cli.TextFiles;
+import io.tidemark.tools.cluster.Ensemble;
+import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.ChildProcess;
+import io.tidemark.watchdog.OptionalProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,24 +26,30 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs the numbered steps of docs/operations/backup.md, with TLS for ZooKeeper. A host is a directory, and its service
- * is a broker in this JVM.
+ * Runs the numbered steps of docs/operations/backup.md, with TLS for the embedded ZooKeeper. A host is a directory, and
+ * its service is a broker process.
  */
 @Tag("slow")
 @Tag("long")
 @Timeout(600)
 class RollingBackupTest {
     private static final String BACKUP = "Back up without downtime";
+    private static final String RESTORE = "Restore the cluster from rolling backups";
+    private static final String EXTERNAL = "With an external store";
+    private static final int RECORDS = 500;
     private static final List<String> HOSTS = List.of("h1", "h2", "h3");
     private static final Pattern STEP = Pattern.compile("(?m)^\\d\\. (.*)\n\n +```sh\n([^`]*)\n +```");
     private static final Pattern VARIABLE = Pattern.compile("(?m)^([A-Z]+)=\"?([^\"\n]*)");
@@ -49,9 +57,10 @@ class RollingBackupTest {
 
     private final Map<String, String> replacements = new HashMap<>();
     private final Map<String, String> variables = new HashMap<>();
-    private final Map<String, CompletableFuture<Broker>> brokers = new HashMap<>();
+    private final Map<String, ChildProcess> brokers = new HashMap<>();
     private final List<ChildProcess> jobs = new ArrayList<>();
     private final List<String> addresses = new ArrayList<>();
+    private int starts;
 
     @TempDir
     Path root;
@@ -61,56 +70,141 @@ class RollingBackupTest {
     @AfterEach
     void stop() {
         jobs.forEach(ChildProcess::kill);
-        brokers.values().forEach(broker -> {
-            var unused = broker.thenAccept(Broker::abort);
-        });
+        brokers.values().forEach(ChildProcess::kill);
     }
 
     @Test
     void shouldRestoreTheStateOfTheLastCopy() throws Exception {
-        install();
+        install("$ZK");
+        backUpOneAtATime();
+        List<Step> steps = steps(RESTORE);
+
+        follow(steps.subList(0, steps.size() - 1));
+
+        assertRestored();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void shouldRestoreTheStateOfTheLastCopyIntoAnExternalStore(Ensemble.Backend backend) throws Exception {
+        try (Launcher launcher = Launcher.of(root.resolve("store"), Tidemark.class, "-Dzookeeper.preAllocSize=64")) {
+            installWith(backend, launcher);
+            backUpOneAtATime();
+
+            follow(steps(RESTORE).subList(0, 1));
+            follow(steps(EXTERNAL));
+
+            assertRestored();
+        }
+    }
+
+    @Test
+    void shouldRestoreAStoppedClusterIntoAnExternalStoreWithoutConsent() throws Exception {
+        try (Launcher launcher = Launcher.of(root.resolve("store"), Tidemark.class)) {
+            installWith(Ensemble.Backend.ETCD, launcher);
+            replacements.put("--lost-broker 1,2 --accept-data-loss ", "");
+            startCluster();
+            change("kept");
+            for (String command : steps(BACKUP).get(1).commands()) {
+                follow(List.of(new Step(HOSTS, List.of(command))));
+            }
+            awaitHealth();
+            change("lost");
+
+            follow(steps(RESTORE).subList(0, 1));
+            follow(steps(EXTERNAL));
+
+            awaitHealth();
+            change("restored");
+            assertEquals(records("kept", "restored"), ask("consume orders --max " + 2 * RECORDS));
+        }
+    }
+
+    private void startCluster() throws Exception {
         HOSTS.forEach(this::start);
-        brokers.values().forEach(Await::value);
+        brokers.values().forEach(broker -> broker.awaitLine("ready broker=", Await.DEADLINE));
         try (Client client = connect()) {
             client.admin().createTopic("orders", 1, 3);
-            List<Step> steps = steps(BACKUP);
-            for (String host : HOSTS) {
-                change(client, "before-" + host);
-                for (Step step : steps) {
-                    follow(step, host);
-                }
-                Await.value(brokers.get(host));
-            }
-            change(client, "lost");
         }
+    }
 
-        for (Step step : steps("Restore the cluster from rolling backups")) {
-            for (String host : step.hosts()) {
+    /** The topic {@code single} has a partition that is newer than the copy of its only broker. */
+    private void backUpOneAtATime() throws Exception {
+        startCluster();
+        for (String host : HOSTS) {
+            change("before-" + host);
+            if (host.equals("h3")) {
+                try (Client client = connect()) {
+                    client.admin()
+                            .createTopic(NewTopic.builder("single")
+                                    .assignment(List.of(List.of(3), List.of(1)))
+                                    .build());
+                }
+            }
+            for (Step step : steps(BACKUP)) {
                 follow(step, host);
             }
+            brokers.get(host).awaitLine("ready broker=", Await.DEADLINE);
         }
+        change("lost");
+    }
 
+    private void assertRestored() throws Exception {
+        String[] election =
+                arguments("topic elect-unclean single --accept-loss --brokers " + String.join(",", addresses));
+        Await.until(
+                () -> CommandRun.of(election).describe(),
+                () -> CommandRun.of(election).exitCode() == 0);
+        awaitHealth();
         try (Client client = connect()) {
             assertEquals(
-                    3, client.admin().listConsumerGroupOffsets("g").get(ORDERS).offset());
-            change(client, "restored");
+                    3 * RECORDS,
+                    client.admin().listConsumerGroupOffsets("g").get(ORDERS).offset());
         }
-        assertEquals(List.of("before-h1", "before-h2", "before-h3", "restored"), ask("consume orders --max 4"));
+        change("restored");
+        assertEquals(
+                records("before-h1", "before-h2", "before-h3", "restored"), ask("consume orders --max " + 4 * RECORDS));
         List<String> topics = ask("topic list");
         assertTrue(topics.contains("before-h3") && !topics.contains("lost"), topics::toString);
     }
 
-    /** Creates a topic, stores a record and commits its offset, so that each copy differs from the previous one. */
-    private static void change(Client client, String name) {
-        client.admin().createTopic(name, 1, 3);
-        try (Producer producer = client.producer()) {
-            long offset =
-                    producer.send("orders", null, name.getBytes(UTF_8)).join().offset();
-            client.admin().alterConsumerGroupOffsets("g", Map.of(ORDERS, new OffsetAndMetadata(offset + 1)));
+    private void awaitHealth() throws Exception {
+        List<Step> steps = steps(RESTORE);
+        follow(steps.subList(steps.size() - 1, steps.size()));
+    }
+
+    /** Creates a topic, stores records and commits their offset, so that each copy differs from the previous one. */
+    private void change(String name) {
+        try (Client client = connect();
+                Producer producer = client.producer()) {
+            client.admin().createTopic(name, 1, 3);
+            var sent = records(name).stream()
+                    .map(value -> producer.send("orders", null, value.getBytes(UTF_8)))
+                    .toList();
+            long end = sent.stream()
+                    .mapToLong(result -> result.join().offset() + 1)
+                    .reduce(0, Math::max);
+            client.admin().alterConsumerGroupOffsets("g", Map.of(ORDERS, new OffsetAndMetadata(end)));
         }
     }
 
-    private void install() throws IOException {
+    private static List<String> records(String... changes) {
+        return Stream.of(changes)
+                .flatMap(name -> IntStream.range(0, RECORDS).mapToObj(i -> name + "-" + i))
+                .toList();
+    }
+
+    private void installWith(Ensemble.Backend backend, Launcher launcher) throws IOException {
+        if (backend == Ensemble.Backend.POSTGRESQL) {
+            OptionalProgram.require(
+                    LocalPostgres.program().map(Path::toString).orElse("postgres"), LocalPostgres.ADVICE);
+        }
+        String uri = new Ensemble(backend, launcher, 1).start().uri();
+        variables.put("$NEW", uri.replaceFirst("/tidemark(\\?|$)", "/restored$1"));
+        install(uri);
+    }
+
+    private void install(String coordination) throws IOException {
         VARIABLE.matcher(text(BACKUP)).results().forEach(found -> variables.put("$" + found.group(1), found.group(2)));
         HOSTS.forEach(host -> replacements.put(host + ":2181", "127.0.0.1:" + Ports.findFree(3)));
         replacements.put("scp ", "cp ");
@@ -122,18 +216,19 @@ class RollingBackupTest {
             int port = Ports.findFree(1);
             addresses.add("127.0.0.1:" + port);
             Files.createDirectories(config(host).getParent());
-            Files.write(
-                    config(host),
-                    List.of(
-                            "broker.id=" + host.substring(1),
-                            "host=127.0.0.1",
-                            "port=" + port,
-                            "lanes=1",
-                            "segment.bytes=4MiB",
-                            expand("data.directory $DATA", host),
-                            expand("coordination=$ZK", host),
-                            "coordination.tls.key.file=" + ca.issue(host),
-                            "coordination.tls.trust.file=" + ca.trustStore()));
+            List<String> lines = new ArrayList<>(List.of(
+                    "broker.id=" + host.substring(1),
+                    "host=127.0.0.1",
+                    "port=" + port,
+                    "lanes=1",
+                    "segment.bytes=4MiB",
+                    expand("data.directory $DATA", host),
+                    expand("coordination=" + coordination, host)));
+            if (coordination.equals("$ZK")) {
+                lines.add("coordination.tls.key.file=" + ca.issue(host));
+                lines.add("coordination.tls.trust.file=" + ca.trustStore());
+            }
+            Files.write(config(host), lines);
         }
         Files.writeString(root.resolve("admin.properties"), "bootstrap.servers=" + String.join(",", addresses));
     }
@@ -173,13 +268,23 @@ class RollingBackupTest {
         return line;
     }
 
+    private void follow(List<Step> steps) throws Exception {
+        for (Step step : steps) {
+            for (String host : step.hosts()) {
+                follow(step, host);
+            }
+        }
+    }
+
     private void follow(Step step, String host) throws Exception {
         for (String command : step.commands()) {
             String line = expand(command, host);
             if (line.equals("systemctl start tidemark")) {
                 start(host);
             } else if (line.equals("systemctl stop tidemark")) {
-                Await.value(brokers.remove(host)).close();
+                ChildProcess broker = brokers.remove(host);
+                broker.terminate();
+                assertTrue(broker.awaitEnd(Await.DEADLINE), broker::tail);
             } else if (line.startsWith("until tidemark ")) {
                 String[] check = arguments(line);
                 Await.until(
@@ -228,7 +333,11 @@ class RollingBackupTest {
     }
 
     private void start(String host) {
-        BrokerConfig config = BrokerConfig.from(TextFiles.properties(config(host), "--config"));
-        brokers.put(host, CompletableFuture.supplyAsync(() -> Broker.start(config), task -> new Thread(task).start()));
+        List<String> arguments = List.of("broker", "--config", config(host).toString(), "--exit-with-parent");
+        Path log = root.resolve(host + "-" + starts++ + ".log");
+        brokers.put(
+                host,
+                ChildProcess.start(
+                        new ChildProcess.Command(host, Tidemark.class, List.of("-Xmx128m"), arguments, log)));
     }
 }
