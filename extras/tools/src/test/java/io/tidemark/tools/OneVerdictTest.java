@@ -131,7 +131,11 @@ class OneVerdictTest {
     private boolean isWhole(Path data) {
         try (Log log = Log.openShared(data, CONFIG, STORE)) {
             assertEquals(
-                    values.size(), log.logEndOffset() + log.recoveryReport().lostOffsets(), what);
+                    values.size(),
+                    log.logEndOffset()
+                            - log.logStartOffset()
+                            + log.recoveryReport().lostOffsets(),
+                    what);
             log.positions().all();
             return readAll(log).size() == values.size();
         } catch (StorageException | InvalidBatchException rejected) {
