@@ -266,7 +266,7 @@ class LogDeletionTest {
         final boolean hasCrashed = fileSystem.hasCrashed();
         final Path image = disk.resolve("image-" + doomed.hashCode() + "-" + step);
         if (step % 2 == 0) {
-            fileSystem.writePowerFailureImage(directory, image, step);
+            PowerFailures.writeImage(fileSystem, directory, image, step);
         } else {
             Directories.copy(directory, image);
         }
@@ -287,6 +287,28 @@ class LogDeletionTest {
             assertEquals(expected, directories(image));
         }
         return hasCrashed;
+    }
+
+    @Test
+    void shouldTellADeletedLogWithALongNameFromALostOne() throws IOException {
+        final TopicPartition deleted = new TopicPartition("n".repeat(249), 1);
+        final TopicPartition lost = new TopicPartition(deleted.topic(), 2);
+        final Path directory = disk.resolve("data");
+        final Path killed = disk.resolve("killed");
+        try (LogStore store = open(directory, new FaultyFileSystem())) {
+            for (final TopicPartition partition : List.of(deleted, lost, ORDERS)) {
+                final Log log = store.openLog(partition, OLD, SMALL);
+                append(log, 1, "flushed");
+                log.flush();
+            }
+            store.maintain();
+            assertTrue(store.delete(deleted, OLD));
+            Directories.copy(directory, killed);
+        }
+        Directories.deleteAll(new FaultyFileSystem(), killed.resolve(lost.toString()));
+        final List<String> problems = Log.verify(killed).problems();
+        assertTrue(problems.stream().anyMatch(problem -> problem.contains(lost.toString())), problems::toString);
+        assertTrue(problems.stream().noneMatch(problem -> problem.contains(deleted.toString())), problems::toString);
     }
 
     // CP-05, D-04: a deleted log's checkpoints do not apply to a new log of that name, even after a crash.

@@ -56,7 +56,7 @@ class LogWorkTest {
         new Work("reopen, append and close")
                 .count(this::fileCounters, 1, this::openAppendAndClose)
                 .assertAtMost(FSYNCS, 9)
-                .assertAtMost(FILE_CALLS, 297);
+                .assertAtMost(FILE_CALLS, 298);
     }
 
     // A shared log would run its first maintenance cycle on another thread, or not at all if it is closed first.

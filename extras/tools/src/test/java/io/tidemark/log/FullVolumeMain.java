@@ -35,6 +35,7 @@ final class FullVolumeMain {
         /** Release 0.7 has left 16 reserve files of 4 KiB, and the volume is full before this release opens it. */
         QUEUE_OF_AN_EARLIER_RELEASE,
         SMALL_QUEUE,
+        TINY_QUEUE,
         STORE_WITH_ARCHIVE,
         BROKER
     }
@@ -58,8 +59,9 @@ final class FullVolumeMain {
         Files.createFile(main.volume.resolve("other"));
         switch (Case.valueOf(arguments[0])) {
             case QUEUE -> main.consumeInManyRuns();
-            case QUEUE_OF_AN_EARLIER_RELEASE -> main.consumeInOneRun(RECORDS);
-            case SMALL_QUEUE -> main.consumeInOneRun(25);
+            case QUEUE_OF_AN_EARLIER_RELEASE -> main.consumeWithSmallReserve(RECORDS);
+            case SMALL_QUEUE -> main.consumeWithSmallReserve(25);
+            case TINY_QUEUE -> main.consumeWithSmallReserve(8);
             case STORE_WITH_ARCHIVE -> main.uploadAndConsume();
             case BROKER -> main.runBroker();
         }
@@ -131,25 +133,45 @@ final class FullVolumeMain {
         drain(RECORDS);
     }
 
-    private void consumeInOneRun(int records) throws IOException {
+    private void consumeWithSmallReserve(int records) throws IOException {
         try (Log log = Log.openShared(data, QUEUE)) {
             append(log, records);
-            log.positions().commit("relay", 0);
+            // Without a position, the names in the data directory almost fit into an inode of XFS.
+            if (records == RECORDS) {
+                log.positions().commit("relay", 0);
+            }
         }
         try (FileChannel first = FileChannel.open(LogFile.RESERVE.in(data).resolve("0"), StandardOpenOption.WRITE)) {
             first.truncate(4096);
+        }
+        int step = Math.max(1, records / 100);
+        for (int from = 0; from < records - step; from += 5 * step) {
+            fill();
+            try (Log log = Log.openShared(data, QUEUE)) {
+                assertEquals(from, log.positions().committed("relay").orElse(0));
+                for (int end = from + step; end <= from + 5 * step && end < records; end += step) {
+                    assertArrayEquals(value, log.read(end - 1, 1).get(0).value());
+                    log.positions().commit("relay", end);
+                    assertEquals(end, log.positions().deleteConsumedRecords());
+                }
+            }
         }
         drain(records);
     }
 
     private void drain(int records) throws IOException {
         long otherBytes = fill();
-        try (Log log = Log.openShared(data, QUEUE)) {
+        // A small segment waits for the next retention check.
+        LogStoreConfig.Builder store = LogStoreConfig.builder();
+        if (records < RECORDS) {
+            store.retentionInterval(Duration.ofSeconds(1));
+        }
+        try (Log log = Log.openShared(data, QUEUE, store.build())) {
             assertArrayEquals(value, log.read(records - 1, 1).get(0).value());
             log.positions().commit("relay", records);
             assertEquals(records, log.positions().deleteConsumedRecords());
+            await("the deletion", () -> log.sizeBytes() == 0);
             if (records == RECORDS) {
-                await("the deletion", () -> log.sizeBytes() == 0);
                 awaitFreedSpace(otherBytes);
             }
         }

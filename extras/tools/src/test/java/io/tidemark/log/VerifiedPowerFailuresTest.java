@@ -47,6 +47,9 @@ class VerifiedPowerFailuresTest {
     class FormatLog extends FormatLogTest {}
 
     @Nested
+    class FullDisk extends FullDiskTest {}
+
+    @Nested
     class GroupCommit extends GroupCommitTest {}
 
     @Nested
@@ -57,6 +60,9 @@ class VerifiedPowerFailuresTest {
 
     @Nested
     class LogAgainstModel extends LogAgainstModelTest {}
+
+    @Nested
+    class LogDeletion extends LogDeletionTest {}
 
     @Nested
     class LogFeature extends LogFeatureTest {

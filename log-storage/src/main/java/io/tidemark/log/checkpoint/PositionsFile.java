@@ -2,6 +2,7 @@ package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -164,7 +165,7 @@ public final class PositionsFile {
         } catch (final IOException e) {
             // A commit must succeed on a full disk. The bounds file shows that the positions are missing here.
             fileSystem.delete(temporary);
-            fileSystem.delete(mirror);
+            StoreFileSystem.deleteMetadata(fileSystem, mirror);
         }
     }
 
@@ -185,7 +186,7 @@ public final class PositionsFile {
     public void deleteTemporary() throws IOException {
         final Path temporary = LogFile.UNFINISHED.beside(path);
         if (fileSystem.exists(temporary)) {
-            fileSystem.delete(temporary);
+            StoreFileSystem.deleteMetadata(fileSystem, temporary);
         }
     }
 

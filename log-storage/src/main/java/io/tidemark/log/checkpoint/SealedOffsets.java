@@ -72,12 +72,15 @@ public final class SealedOffsets {
     /** Durably replaces both files. Returns false if only Kafka's failed and needs a retry. */
     public boolean write(Map<TopicPartition, Long> offsets) throws IOException {
         final String text = OffsetCheckpoint.encode(offsets);
-        SmallFile.prepare(fileSystem, sealedFile, SmallFile.sealed(text));
-        SmallFile.rename(fileSystem, sealedFile);
+        final boolean isFirstStart = sealedFile.endsWith(LogFile.LOG_STARTS.text()) && !fileSystem.exists(sealedFile);
+        SmallFile.replaceUnsynced(fileSystem, sealedFile, SmallFile.sealed(text));
+        if (isFirstStart && !offsets.isEmpty()) {
+            // A log start that only Kafka's file has then proves that this file was lost, also after a power failure.
+            fileSystem.syncDirectory(SmallFile.parentOf(sealedFile));
+        }
         boolean isCopied = false;
         try {
-            SmallFile.prepare(fileSystem, kafkaFile, text);
-            SmallFile.rename(fileSystem, kafkaFile);
+            SmallFile.replaceUnsynced(fileSystem, kafkaFile, text);
             isCopied = true;
         } catch (final IOException e) {
             // Not thrown, because only the checksummed file is authoritative.

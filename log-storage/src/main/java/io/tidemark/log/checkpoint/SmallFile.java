@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -21,6 +22,7 @@ public final class SmallFile {
     /** The largest file that is read. Tidemark writes none that is larger. */
     static final int BYTES_MAX = 64 << 20;
 
+    private static final int READS_MAX = 4;
     private static final String SEAL = "crc32c=";
     /** The first line of a properties file above version 1, or of a checkpoint above version 0. */
     private static final Pattern LATER_VERSION = Pattern.compile("(?!version=1\\n)(?:version=)?([1-9]\\d*)\\n");
@@ -31,21 +33,29 @@ public final class SmallFile {
      * Replaces a file atomically and durably: write and truncate a temporary file, fsync, rename, fsync the directory.
      */
     public static void replace(FileSystem fileSystem, Path path, String content) throws IOException {
-        prepare(fileSystem, path, content);
-        commit(fileSystem, path);
+        replaceUnsynced(fileSystem, path, content);
+        fileSystem.syncDirectory(parentOf(path));
+    }
+
+    /** Like {@link #replace}, for a caller that fsyncs the directory later. */
+    static void replaceUnsynced(FileSystem fileSystem, Path path, String content) throws IOException {
+        StoreFileSystem.writeAndReplace(
+                fileSystem, temporaryOf(path), path, target -> write(fileSystem, target, content));
     }
 
     /** The first half of {@link #replace}, which needs disk space and leaves the file unchanged. */
     static void prepare(FileSystem fileSystem, Path path, String content) throws IOException {
         final Path temporary = temporaryOf(path);
+        StoreFileSystem.writeMetadata(fileSystem, temporary, () -> write(fileSystem, temporary, content));
+    }
+
+    private static void write(FileSystem fileSystem, Path path, String content) throws IOException {
         final byte[] bytes = content.getBytes(StandardCharsets.UTF_8);
-        StoreFileSystem.writeMetadata(fileSystem, temporary, () -> {
-            try (FileHandle file = fileSystem.open(temporary, OpenMode.CREATE)) {
-                file.write(ByteBuffer.wrap(bytes), 0);
-                file.truncate(bytes.length);
-                file.force();
-            }
-        });
+        try (FileHandle file = fileSystem.open(path, OpenMode.CREATE)) {
+            file.write(ByteBuffer.wrap(bytes), 0);
+            file.truncate(bytes.length);
+            file.force();
+        }
     }
 
     /** Creates or overwrites a file in place and without an fsync, so a crash may leave any part of it. */
@@ -71,7 +81,7 @@ public final class SmallFile {
 
     /** Like {@link #commit}, for a caller that fsyncs the directory once for several files. */
     static void rename(FileSystem fileSystem, Path path) throws IOException {
-        fileSystem.rename(temporaryOf(path), path);
+        StoreFileSystem.replaceMetadata(fileSystem, temporaryOf(path), path);
     }
 
     /** Returns the file that {@link #prepare} writes. */
@@ -107,6 +117,27 @@ public final class SmallFile {
         if (!fileSystem.exists(path) || fileSystem.isDirectory(path)) {
             return null;
         }
+        if (!StoreFileSystem.mayReuseInodes(fileSystem)) {
+            final String text = readOnce(fileSystem, path);
+            if (!StoreFileSystem.mayReuseInodes(fileSystem)) {
+                return text;
+            }
+        }
+        // On a full disk, the inode of a file that was replaced during the read may hold another file by now.
+        for (int reads = 1; ; reads++) {
+            final Object key = fileSystem.fileKey(path);
+            final String text = readOnce(fileSystem, path);
+            final Object keyAfter = fileSystem.fileKey(path);
+            if (Objects.equals(key, keyAfter) || reads == READS_MAX) {
+                return text;
+            }
+            if (keyAfter == null) {
+                return null;
+            }
+        }
+    }
+
+    private static String readOnce(FileSystem fileSystem, Path path) throws IOException {
         try (FileHandle file = fileSystem.open(path, OpenMode.READ)) {
             final long size = file.size();
             if (size > BYTES_MAX) {

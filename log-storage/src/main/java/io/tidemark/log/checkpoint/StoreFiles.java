@@ -4,6 +4,7 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.io.StringReader;
@@ -183,6 +184,7 @@ public final class StoreFiles {
 
     /** Removes the clean shutdown marker. That need not be durable, because the new state has invalidated it. */
     public void removeCleanStop() throws IOException {
-        fileSystem.delete(LogFile.CLEAN_STOP.in(directory));
+        final Path marker = LogFile.CLEAN_STOP.in(directory);
+        StoreFileSystem.deleteUntilRewritten(fileSystem, marker, SmallFile.temporaryOf(marker));
     }
 }

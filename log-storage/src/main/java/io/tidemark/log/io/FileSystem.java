@@ -82,6 +82,27 @@ public interface FileSystem {
     void rename(Path from, Path to) throws IOException;
 
     /**
+     * Creates a hard link. Logs use one only on a full disk, to reuse the inode of a file that they replace.
+     *
+     * @param file an existing file
+     * @param link its second name, which must be unused
+     * @throws IOException if it cannot be created, which is the default
+     */
+    default void link(Path file, Path link) throws IOException {
+        throw new IOException("hard links are not supported: file=" + file);
+    }
+
+    /**
+     * Returns how many names a file has.
+     *
+     * @param path the path of the file
+     * @return 0 if unknown, which is the default
+     */
+    default int linkCount(Path path) {
+        return 0;
+    }
+
+    /**
      * Deletes a file or empty directory, and returns whether it existed.
      *
      * @throws IOException if it exists and cannot be deleted

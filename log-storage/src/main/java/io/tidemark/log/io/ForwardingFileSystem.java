@@ -74,6 +74,16 @@ public abstract class ForwardingFileSystem implements FileSystem {
     }
 
     @Override
+    public void link(Path file, Path link) throws IOException {
+        delegate.link(translate(file), translate(link));
+    }
+
+    @Override
+    public int linkCount(Path path) {
+        return delegate.linkCount(translate(path));
+    }
+
+    @Override
     public boolean delete(Path path) throws IOException {
         return delegate.delete(translate(path));
     }

@@ -159,6 +159,20 @@ public final class SystemFileSystem implements FileSystem {
     }
 
     @Override
+    public void link(Path file, Path link) throws IOException {
+        try {
+            Files.createLink(link, file);
+        } catch (final UnsupportedOperationException e) {
+            throw new IOException("hard links are not supported: file=" + file, e);
+        }
+    }
+
+    @Override
+    public int linkCount(Path path) {
+        return (Integer) attributes(path, "unix:nlink").getOrDefault("nlink", 0);
+    }
+
+    @Override
     public boolean delete(Path path) throws IOException {
         return Files.deleteIfExists(path);
     }

@@ -64,6 +64,11 @@ public final class DryRunFileSystem extends ForwardingFileSystem {
     }
 
     @Override
+    public void link(Path file, Path link) {
+        // Discarded in a dry run.
+    }
+
+    @Override
     public boolean delete(Path path) {
         return real.exists(path);
     }

@@ -15,6 +15,7 @@ import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.recovery.UnfinishedDirectory;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,6 +35,9 @@ import org.jspecify.annotations.Nullable;
 /** Names, creates, renames and deletes the log directories of a data directory. Thread-safe. */
 public final class LogDirectories {
     private static final int NAME_LENGTH_MAX = 255;
+    /** Leaves room for a dot, an id and the longest ending. */
+    private static final int MOVED_LENGTH_MAX = NAME_LENGTH_MAX - 33 - LogRemoval.REPLACED.length();
+
     private static final int MONITORS = 64;
     private static final Pattern MOVED = Pattern.compile("(.+)\\.[0-9a-f]{32}(?:-[a-z]+)+");
 
@@ -202,12 +206,21 @@ public final class LogDirectories {
     /** Durably renames a log directory so that it is no longer loaded. */
     Path moveAside(TopicPartition partition, String ending) throws IOException {
         final String suffix = "." + fileSystem.newId().toString().replace("-", "") + ending;
-        final String name = partition.toString();
-        final String kept = name.substring(0, Math.min(name.length(), NAME_LENGTH_MAX - suffix.length()));
         synchronized (this) {
-            spellings.remove(name);
+            spellings.remove(partition.toString());
         }
-        return move(directoryOf(partition), kept + suffix);
+        return move(directoryOf(partition), movedName(partition) + suffix);
+    }
+
+    /** Returns a log's name before the suffix. A hash replaces the end of a long topic, so that it stays unique. */
+    static String movedName(TopicPartition partition) {
+        final String name = partition.toString();
+        if (name.length() <= MOVED_LENGTH_MAX) {
+            return name;
+        }
+        final UUID hash = UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
+        final String end = hash.toString().replace("-", "") + "-" + partition.partition();
+        return name.substring(0, MOVED_LENGTH_MAX - end.length()) + end;
     }
 
     /** Durably replaces a directory's suffix with one that is at most one character longer. */
@@ -236,7 +249,7 @@ public final class LogDirectories {
         return found;
     }
 
-    /** Returns the names of renamed logs. Names that were too long for the suffix are shortened. */
+    /** Returns the {@linkplain #movedName names} of renamed logs. */
     Set<String> movedAside() throws IOException {
         final Set<String> names = new HashSet<>();
         for (final Path path : fileSystem.list(directory)) {

@@ -283,7 +283,7 @@ public final class LogLoader {
                 // Record the loss first, because lowering the recovery point erases the evidence.
                 storeMetadata.recordMissing(List.of(partition));
             }
-            storeMetadata.markRecovered(logDir.directory(), lastStop);
+            storeMetadata.markRecovered(logDir.directory(), found.evidence());
             if (FailureMarker.exists(logDir)) {
                 SuspectPages.rewrite(fileSystem, recovered.view(), recovered.flushedOffset());
                 FailureMarker.remove(logDir);

@@ -151,9 +151,8 @@ public final class LogRemoval {
         try {
             Path kept = newest;
             for (final Path other : directories.withEnding(REPLACED)) {
-                // A shortened name does not identify the partition, so such directories are all kept.
                 if (!other.equals(newest)
-                        && other.getFileName().toString().startsWith(partition + ".")
+                        && other.getFileName().toString().startsWith(LogDirectories.movedName(partition) + ".")
                         && directories.topicIdIn(other).equals(Optional.of(topicId))) {
                     final boolean isBetter = directories.reachOf(other).compareTo(directories.reachOf(kept)) >= 0;
                     final Path lesser = isBetter ? kept : other;

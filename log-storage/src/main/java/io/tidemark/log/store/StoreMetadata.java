@@ -18,6 +18,7 @@ import io.tidemark.log.origin.Checkpointed;
 import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
+import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.state.StoreClock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -160,7 +161,8 @@ public final class StoreMetadata {
         final Set<String> movedAside = directories.movedAside();
         for (final TopicPartition partition : isKilled ? offsets.checkpointed() : offsets.withRecords(!isBrokers())) {
             final Path logDir = directories.directoryOf(partition);
-            final boolean isThere = fileSystem.isDirectory(logDir) || movedAside.contains(partition.toString());
+            final boolean isThere =
+                    fileSystem.isDirectory(logDir) || movedAside.contains(LogDirectories.movedName(partition));
             if (!isThere || hasNoTopicId(logDir)) {
                 lost.add(partition);
             }
@@ -526,9 +528,17 @@ public final class StoreMetadata {
                 : LastStop.MACHINE_ENDED;
     }
 
-    void markRecovered(Path logDir, LastStop lastStop) throws IOException {
-        if (hasMachineEnded || lastStop == LastStop.MACHINE_ENDED) {
-            RecoveredMarker.write(fileSystem, logDir, bootId, mountId);
+    /** A log must open on a full disk. Without the marker, the next kill counts as a power failure. */
+    void markRecovered(Path logDir, LogEvidence evidence) throws IOException {
+        if (hasMachineEnded || evidence.lastStop() == LastStop.MACHINE_ENDED) {
+            try {
+                RecoveredMarker.write(fileSystem, logDir, bootId, mountId);
+            } catch (final NoSpaceException e) {
+                if (evidence.isImported()) {
+                    // The marker also shows that the import is over.
+                    throw e;
+                }
+            }
         }
     }
 

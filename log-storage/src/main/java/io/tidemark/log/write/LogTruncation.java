@@ -185,7 +185,9 @@ public final class LogTruncation {
             remaining[kept - 1].unpin();
         }
         remaining[kept] = active;
-        SmallFile.commit(fileSystem, active.path());
+        // Not as a small file, because readers may have mapped the segment that this replaces.
+        fileSystem.rename(SmallFile.temporaryOf(active.path()), active.path());
+        fileSystem.syncDirectory(context.files().directory());
         if (flushPoint.bounds().hasFile()) {
             // After the files have changed and before an offset is reused. After a crash, the next open records it.
             SmallFile.commit(fileSystem, historyPath());

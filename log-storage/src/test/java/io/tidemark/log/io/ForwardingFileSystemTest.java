@@ -30,6 +30,7 @@ class ForwardingFileSystemTest {
             "lastModifiedMs",
             "statusChangedMs",
             "inode",
+            "linkCount",
             "bornMs",
             "accessHash",
             "hasStableFileKeys",

@@ -397,6 +397,16 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
         }
     }
 
+    /** Counts as a rename. In an image of a power failure, each name has a file of its own. */
+    @Override
+    public void link(Path file, Path link) throws IOException {
+        enter(Call.RENAME, link);
+        synchronized (this) {
+            requireSpace(link);
+            image.link(windows.access(file), windows.access(link));
+        }
+    }
+
     @Override
     public boolean delete(Path given) throws IOException {
         enter(Call.DELETE, given);

@@ -60,6 +60,7 @@ public final class MemoryFileSystem implements FileSystem {
         /** The end of the bytes that take space. */
         private int written;
 
+        private int links = 1;
         private int mappings;
         private boolean isLocked;
 
@@ -96,11 +97,11 @@ public final class MemoryFileSystem implements FileSystem {
 
     /** Returns the size of the blocks that count towards the limit. */
     public synchronized long usedBytes() {
-        long blocks = 0;
+        long bytes = 0;
         for (final Node node : nodes.values()) {
-            blocks += blocksOf(node.written);
+            bytes += blocksOf(node.written) * BLOCK_BYTES / node.links;
         }
-        return blocks * BLOCK_BYTES;
+        return bytes;
     }
 
     private static long blocksOf(long bytes) {
@@ -217,6 +218,23 @@ public final class MemoryFileSystem implements FileSystem {
         remove(from);
         add(to, node);
         moveEntries(node, to);
+        if (there != null && !from.equals(to)) {
+            there.links--;
+        }
+    }
+
+    @Override
+    public synchronized void link(Path file, Path link) throws IOException {
+        if (exists(link)) {
+            throw new FileAlreadyExistsException(link.toString());
+        }
+        add(link, file(file)).links++;
+    }
+
+    @Override
+    public synchronized int linkCount(Path path) {
+        final Node node = nodes.get(path);
+        return node == null ? 0 : node.links;
     }
 
     /** Updates the paths below a renamed directory. */
@@ -245,6 +263,7 @@ public final class MemoryFileSystem implements FileSystem {
             throw new DirectoryNotEmptyException(path.toString());
         }
         remove(path);
+        node.links--;
         return true;
     }
 

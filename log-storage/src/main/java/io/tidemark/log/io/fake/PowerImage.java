@@ -358,6 +358,12 @@ final class PowerImage {
         }
     }
 
+    void link(Path file, Path link) throws IOException {
+        final FileNode node = file(file);
+        real.link(file, link);
+        change(parentOf(link), new Change(null, nameOf(link), Objects.requireNonNull(node)));
+    }
+
     void beforeRename(Path from, Path to) throws IOException {
         if (child(parentOf(from), from) instanceof DirectoryNode directory) {
             adoptAll(directory, from);
@@ -393,6 +399,7 @@ final class PowerImage {
     private static void moved(Node node, Path to) {
         if (node instanceof FileNode file) {
             file.path = to;
+            file.last = null;
         } else if (node instanceof DirectoryNode directory) {
             directory.live.forEach((name, child) -> moved(child, to.resolve(name)));
         }

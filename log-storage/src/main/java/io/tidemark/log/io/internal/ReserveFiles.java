@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * than deleting the log's records would free: there is one for each 4 KiB of the log, and then the first one grows.
  *
  * <p>XFS creates no file unless about 200 KiB are free, but writes to an existing one until the disk is full. So the
- * first file is shortened before any is deleted, and can then take back all that a change has left. Thread-safe; I/O
- * runs under the monitor, which is taken last.
+ * first file is shortened before any is deleted, and can then take back all that a change has left. If that is too
+ * little, a change renames one of the files, and the file that it replaces is {@linkplain #recycle recycled}.
+ * Thread-safe; I/O runs under the monitor, which is taken last.
  */
 public final class ReserveFiles {
     private static final int FILES = 16;
@@ -36,8 +37,17 @@ public final class ReserveFiles {
         void run() throws IOException;
     }
 
+    /** Durably overwrites a file, or creates it. */
+    @FunctionalInterface
+    public interface Content {
+        void writeTo(Path file) throws IOException;
+    }
+
     private final FileSystem disk;
     private final Path directory;
+    /** The second name of a file while it is replaced. Nothing writes to it, because it may still be in use. */
+    private final Path replaced;
+
     private final DirectoryOwnership ownership;
     /** Whether files are missing that this store should create. */
     private volatile boolean isShort;
@@ -47,10 +57,20 @@ public final class ReserveFiles {
 
     private volatile int bytesMax;
 
+    /** False once the disk has had room for a file, until a change finds no space. Written under the monitor. */
+    private volatile boolean mayLackInodes = true;
+
+    /** Written under the monitor. */
+    private volatile boolean hasRecycled;
+
+    /** The number of the file that was renamed last. Guarded by the monitor. */
+    private int renamed = FILES;
+
     ReserveFiles(FileSystem disk, Path directory, DirectoryOwnership ownership) {
         this.disk = disk;
         this.ownership = ownership;
         this.directory = directory;
+        this.replaced = directory.resolve("replaced");
     }
 
     /**
@@ -68,11 +88,16 @@ public final class ReserveFiles {
         refill();
     }
 
-    private int foundBytes() {
+    private int countFiles() {
         int files = 0;
-        while (files < FILES && disk.exists(fileOf(files))) {
-            files++;
+        for (int number = 0; number < FILES; number++) {
+            files += disk.exists(fileOf(number)) ? 1 : 0;
         }
+        return files;
+    }
+
+    private int foundBytes() {
+        final int files = disk.exists(directory) ? countFiles() : 0;
         try {
             return files == 0 ? 0 : sizeFor((files - 1L) * FILE_BYTES + Math.max(FILE_BYTES, disk.sizeOf(fileOf(0))));
         } catch (final IOException e) {
@@ -106,6 +131,8 @@ public final class ReserveFiles {
     synchronized void retry(Change change, @Nullable Path created, boolean isSegment, NoSpaceException failure)
             throws IOException {
         NoSpaceException last = null;
+        mayLackInodes = true;
+        adoptReplaced();
         while (shorten() || giveUpFile(created, isSegment)) {
             isShort = wanted > 0;
             try {
@@ -149,14 +176,135 @@ public final class ReserveFiles {
 
     /** Renaming needs no space, so it also helps a reserve that is too small for XFS. */
     private boolean giveUpFile(@Nullable Path created, boolean isSegment) throws IOException {
-        for (int number = FILES - 1; number >= (isSegment ? FILES / 2 : 0); number--) {
-            final Path file = fileOf(number);
-            if (disk.exists(file)) {
-                return (created != null && !disk.exists(created) && move(file, created, isSegment))
-                        || disk.delete(file);
+        final int half = wanted < 0 ? FILES / 2 : Math.max(1, Math.min(FILES, wanted / FILE_BYTES) / 2);
+        final int files = countFiles();
+        if (files <= (isSegment ? half : 0)) {
+            return false;
+        }
+        final int number = nextFile();
+        if (created == null || disk.exists(created)) {
+            return disk.delete(fileOf(number));
+        }
+        if (move(fileOf(number), created, isSegment)) {
+            renamed = number;
+            return true;
+        }
+        // XFS may need more for a new name than all files have, and can still replace files with those that are left.
+        return files > Math.max(2, half) && disk.delete(fileOf(number));
+    }
+
+    /** Takes them in turn, so that a program that copies a replaced file has finished before its inode is reused. */
+    private int nextFile() {
+        return find(renamed - 1, -1, true);
+    }
+
+    /** Replaces an existing file with one of the reserve and recycles it. Returns false if it is unchanged. */
+    synchronized boolean exchange(Path file, Content content) throws IOException {
+        mayLackInodes = true;
+        if (!disk.exists(file) || !lacksInodes()) {
+            return false;
+        }
+        final int number = nextFile();
+        if (number == 0 || disk.linkCount(fileOf(number)) != 1) {
+            return false;
+        }
+        renamed = number;
+        return runIfSpace(() -> content.writeTo(fileOf(number)))
+                && recycle(file, () -> disk.rename(fileOf(number), file));
+    }
+
+    /** Renames a file if the disk has no room for a new one, and returns whether it did. */
+    synchronized boolean keepAs(Path file, Path name) {
+        return mayLackInodes && lacksInodes() && disk.linkCount(file) == 1 && move(file, name, false);
+    }
+
+    /** Searches the numbers above 0 in a cycle for a file that exists or is missing. Returns 0 if there is none. */
+    private int find(int from, int step, boolean exists) {
+        for (int i = 0; i < FILES - 1; i++) {
+            final int number = 1 + Math.floorMod(from - 1 + i * step, FILES - 1);
+            if (disk.exists(fileOf(number)) == exists) {
+                return number;
             }
         }
+        return 0;
+    }
+
+    /**
+     * Replaces or deletes a file and keeps its inode and blocks, if the disk has no room for a new file.
+     *
+     * @return false if the file is unchanged
+     */
+    boolean recycle(Path file, Change removal) throws IOException {
+        if (!mayLackInodes) {
+            return false;
+        }
+        synchronized (this) {
+            if (!lacksInodes() || !disk.exists(file)) {
+                return false;
+            }
+            hasRecycled = true;
+            try {
+                disk.link(file, replaced);
+            } catch (final IOException e) {
+                // The file system has no hard links, or the file is on another one.
+                return false;
+            }
+            try {
+                if (!runIfSpace(removal)) {
+                    disk.delete(replaced);
+                    return false;
+                }
+                // Until then, a power failure can give the inode its old name back.
+                disk.syncDirectory(file.toAbsolutePath().resolveSibling(""));
+            } catch (final IOException e) {
+                disk.delete(replaced);
+                throw e;
+            }
+            adoptReplaced();
+            return true;
+        }
+    }
+
+    private static boolean runIfSpace(Change change) throws IOException {
+        try {
+            change.run();
+            return true;
+        } catch (final NoSpaceException e) {
+            return false;
+        }
+    }
+
+    boolean hasRecycled() {
+        return hasRecycled;
+    }
+
+    private boolean lacksInodes() {
+        try {
+            if (disk.exists(directory) && disk.usableBytes(directory) < BYTES_MAX) {
+                adoptReplaced();
+                disk.open(replaced, OpenMode.CREATE_NEW).close();
+                disk.delete(replaced);
+            }
+        } catch (final IOException e) {
+            return e instanceof NoSpaceException;
+        }
+        mayLackInodes = false;
         return false;
+    }
+
+    /** Also runs after a crash, when the file may not have been replaced. A copy may share its inode too. */
+    private void adoptReplaced() throws IOException {
+        ownership.requireLock();
+        if (!disk.exists(replaced)) {
+            return;
+        }
+        final Path free = fileOf(disk.exists(fileOf(0)) ? find(renamed, 1, false) : 0);
+        if (disk.linkCount(replaced) == 1 && !disk.exists(free) && move(replaced, free, false)) {
+            // A killed process may not have made the replacement durable. A journal commits it before this rename.
+            disk.syncDirectory(directory);
+        } else {
+            disk.delete(replaced);
+        }
     }
 
     private boolean move(Path file, Path target, boolean isEmptied) {
@@ -193,7 +341,8 @@ public final class ReserveFiles {
         }
         try {
             for (int number = 0; number < Math.min(FILES, wanted / FILE_BYTES); number++) {
-                extend(number, FILE_BYTES);
+                // A recycled file has its block, and keeps its content until it is reused.
+                extend(number, mayLackInodes && disk.exists(fileOf(number)) ? 1 : FILE_BYTES);
             }
         } finally {
             // Last, because XFS needs this space to create the others.

@@ -37,6 +37,51 @@ public final class StoreFileSystem extends ForwardingFileSystem {
         withReserve(fileSystem, file, change);
     }
 
+    /** Does both {@link #writeMetadata} and {@link #replaceMetadata}, which on a full disk needs no new name. */
+    public static void writeAndReplace(FileSystem fileSystem, Path temporary, Path file, ReserveFiles.Content content)
+            throws IOException {
+        try {
+            content.writeTo(temporary);
+        } catch (final NoSpaceException e) {
+            final ReserveFiles reserve = reserveOf(fileSystem, e);
+            if (!fileSystem.exists(temporary) && reserve.exchange(file, content)) {
+                return;
+            }
+            reserve.retry(() -> content.writeTo(temporary), temporary, false, e);
+        }
+        replaceMetadata(fileSystem, temporary, file);
+    }
+
+    /** Renames a temporary file over a small one that nothing keeps open, whose inode the reserve may reuse. */
+    public static void replaceMetadata(FileSystem fileSystem, Path temporary, Path file) throws IOException {
+        if (!(fileSystem instanceof StoreFileSystem store
+                && store.reserve.recycle(file, () -> store.rename(temporary, file)))) {
+            fileSystem.rename(temporary, file);
+        }
+    }
+
+    /** Deletes such a file, if it exists. */
+    public static void deleteMetadata(FileSystem fileSystem, Path file) throws IOException {
+        if (!(fileSystem instanceof StoreFileSystem store && store.reserve.recycle(file, () -> store.delete(file)))) {
+            fileSystem.delete(file);
+        }
+    }
+
+    /**
+     * Deletes a file that will be written again. If no file can be created, it becomes its own temporary file instead.
+     * XFS would free the block of a directory that gets small enough, and then have no room for another name.
+     */
+    public static void deleteUntilRewritten(FileSystem fileSystem, Path file, Path temporary) throws IOException {
+        if (!(fileSystem instanceof StoreFileSystem store && store.reserve.keepAs(file, temporary))) {
+            deleteMetadata(fileSystem, file);
+        }
+    }
+
+    /** Whether the inode of a replaced file may have been reused. Only the store itself can rule that out. */
+    public static boolean mayReuseInodes(FileSystem fileSystem) {
+        return !(fileSystem instanceof StoreFileSystem store) || store.reserve.hasRecycled();
+    }
+
     /** Creates the empty segment that lets retention delete the active one. It may use half of the reserve files. */
     public static void createSegment(FileSystem fileSystem, Path path) throws IOException {
         try {
