@@ -531,6 +531,34 @@ class LogVerifyCommandTest {
         assertNoted("log-start-offset-checkpoint", "field=partition", replace("orders 0", "orders x"));
     }
 
+    @Test
+    void shouldFindTheLostLogStartsOfAKilledBroker() throws IOException {
+        deleteRecords();
+        Files.delete(data.resolve("tidemark.clean-stop"));
+        assertFound("orders-0", "the log start is lost", beside("tidemark.log-starts", Files::delete));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, -1})
+    void shouldFindALostSegmentAtEitherEndOfAReplicaAlone(int number) throws IOException {
+        Path lost = Path.of(segment(number, ".log")).getFileName();
+        Path alone = root.resolve("orders-0");
+        copy(orders, alone);
+        assertSilent(alone);
+        Files.delete(alone.resolve(lost));
+        CommandRun run = verify(alone);
+        assertEquals(1, run.exitCode(), run.describe());
+        assertTrue(run.out().contains("index without a segment"), run.describe());
+    }
+
+    @Test
+    void shouldFindACorruptCompactionCheckpoint() throws IOException {
+        assertFound(
+                "orders-0/tidemark.cleaner",
+                "compaction checkpoint is corrupt",
+                file -> Files.writeString(file, "version=1\ncleanedOffset=7\ncrc32c=00000000\n"));
+    }
+
     // Kafka's checkpoint is authoritative if Tidemark has never used the directory.
     @Test
     void shouldFindAWrongLogStartOfKafka() throws IOException {

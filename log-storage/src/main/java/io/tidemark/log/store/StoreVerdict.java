@@ -177,7 +177,7 @@ public final class StoreVerdict {
     /** Returns the log start that a second file has recorded. Kafka's copy counts only without its original. */
     private long recordedStart(ClosedLog log) throws IOException {
         final SealedOffsets starts = SealedOffsets.logStarts(fileSystem, log.store.directory());
-        if (log.origin.bounds().wasFound() || !wasCleanlyStopped() || fileSystem.exists(starts.path())) {
+        if (log.origin.bounds().wasFound() || fileSystem.exists(starts.path())) {
             return log.origin.bounds().get(Bound.LOG_START);
         }
         final Map<TopicPartition, Long> copy = starts.readKafkaFile();

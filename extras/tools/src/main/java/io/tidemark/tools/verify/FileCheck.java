@@ -33,7 +33,8 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
         }
     }
 
-    void inLogDirectory(Path entry) throws IOException {
+    /** If nothing records the log's first and last offset, only its indexes show that a segment at an end is lost. */
+    void inLogDirectory(Path entry, boolean hasKnownEnds) throws IOException {
         String name = String.valueOf(entry.getFileName());
         // Only Kafka writes transaction indexes.
         LogFile file = LogFile.inLogDirectory(name.replace(".txnindex", ".index"));
@@ -43,10 +44,13 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
             reportForeign(entry, "a log directory");
         } else if (LogFile.OF_SEGMENT.contains(file)
                 && !Files.exists(entry.resolveSibling(name.replaceFirst("\\..*", ".log")))) {
-            checkLeftOver(
-                    entry,
-                    (file == LogFile.SUMMARY ? "summary" : "index")
-                            + " without a segment (if its .log file was lost, so were records)");
+            String what = (file == LogFile.SUMMARY ? "summary" : "index")
+                    + " without a segment (if its .log file was lost, so were records)";
+            if (hasKnownEnds) {
+                checkLeftOver(entry, what);
+            } else {
+                report(entry, what, "verify the whole data directory, which records the log's first and last offset");
+            }
         } else {
             checkContent(entry, file);
         }

@@ -91,7 +91,7 @@ final class PartitionCheck {
         stale = staleFiles;
         FileCheck files = new FileCheck(stop.isClean(), findings);
         for (Path entry : currentEntries()) {
-            files.inLogDirectory(entry);
+            files.inLogDirectory(entry, !stop.equals(LogState.CLOSED));
         }
         checkMetadata();
 
