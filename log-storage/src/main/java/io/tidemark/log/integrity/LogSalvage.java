@@ -46,6 +46,7 @@ public final class LogSalvage {
     private final List<Path> badMarkers = new ArrayList<>();
 
     private boolean areGapsLegal;
+    private boolean hasEndedAtHole;
     private long flushedEnd;
 
     /** The rebuilt markers are keyed by the start of their corrupt bytes. Only the check knows their transactions. */
@@ -80,8 +81,13 @@ public final class LogSalvage {
         return flushedEnd;
     }
 
-    /** Adds the problems of the segments to the findings, and returns whether there is anything to repair. */
-    public boolean check(DeferredFileCleanup cleanup) throws IOException {
+    /**
+     * Adds the problems of the segments to the findings, and returns whether there is anything to repair.
+     *
+     * @param keptEnd the end that an open finds after a power failure, or {@code Long.MAX_VALUE}. What follows a hole
+     *     there is left to that open
+     */
+    public boolean check(DeferredFileCleanup cleanup, long keptEnd) throws IOException {
         final List<Long> bases = fileSystem.isDirectory(logDir.directory()) ? findSegments(cleanup) : new ArrayList<>();
         final long losses = findings.losses();
         int epoch = 0;
@@ -89,12 +95,17 @@ public final class LogSalvage {
             bases.add(0, evidence.logStart());
         }
         for (int i = 0; i < bases.size(); i++) {
+            if (hasEndedAtHole) {
+                findings.checkedSegment(fileSystem.sizeOf(fileOf(bases.get(i))));
+                continue;
+            }
             final boolean isLast = i == bases.size() - 1;
             epoch = checkSegment(new SegmentWalk.Place(
                     fileOf(bases.get(i)),
                     bases.get(i),
                     isLast ? Long.MAX_VALUE : bases.get(i + 1),
                     evidence.flushedOffset(),
+                    keptEnd,
                     epoch,
                     isLast ? -1 : firstEpoch(fileOf(bases.get(i + 1))),
                     evidence.lastStop() == LastStop.PROCESS_ENDED,
@@ -172,6 +183,7 @@ public final class LogSalvage {
             final SegmentWalk walk =
                     new SegmentWalk(file, size, place, new Gaps(place), markers, archive.before(check));
             walk.run();
+            hasEndedAtHole = walk.hasEndedAtHole();
             final long tornAt = walk.tornAt();
             if (tornAt >= 0 && (evidence.lastStop() == LastStop.CLEAN || size > Integer.MAX_VALUE)) {
                 check.corrupt(tornAt, size);

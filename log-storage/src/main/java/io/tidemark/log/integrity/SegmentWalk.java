@@ -6,6 +6,7 @@ import io.tidemark.log.recovery.BatchSearch;
 import io.tidemark.log.recovery.BatchSearch.Frame;
 import io.tidemark.log.segment.UnsupportedBatch;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,7 @@ final class SegmentWalk {
      * @param baseOffset its base offset
      * @param nextBase that of the next segment; {@code Long.MAX_VALUE} for the last one
      * @param flushedOffset the log holds records up to here at least
+     * @param keptEnd an open cuts off what a power failure has left behind this; otherwise {@code Long.MAX_VALUE}
      * @param epochBefore that of the batch before it
      * @param epochAfter that of the batch after it, or -1
      * @param wasKilled whether the last append may be unfinished while everything before it is complete
@@ -60,6 +62,7 @@ final class SegmentWalk {
             long baseOffset,
             long nextBase,
             long flushedOffset,
+            long keptEnd,
             int epochBefore,
             int epochAfter,
             boolean wasKilled,
@@ -70,6 +73,7 @@ final class SegmentWalk {
     }
 
     private static final long UNKNOWN = -1;
+    private static final int SECTOR_BYTES = 512;
 
     private final FileHandle file;
     private final long size;
@@ -84,6 +88,7 @@ final class SegmentWalk {
     private boolean isBroken;
 
     private boolean isNextInDoubt;
+    private boolean hasEndedAtHole;
     private long dataEnd;
     private long tornAt = UNKNOWN;
 
@@ -118,6 +123,9 @@ final class SegmentWalk {
         long position = 0;
         Frame batch = search.at(0);
         while (position < size && expected < place.nextBase()) {
+            if (batch == null && endsAtHole(position)) {
+                return;
+            }
             final boolean mayBeTorn = place.isLast() && expected >= place.flushedOffset();
             if (mayBeTorn && place.wasKilled() && search.isUnfinishedAppend(position, expected)) {
                 tornAt = position;
@@ -139,6 +147,9 @@ final class SegmentWalk {
             position = batch.end();
             batch = next;
         }
+        if (endsAtHole(position)) {
+            return;
+        }
         if (position < size && !(place.mayEndEarly() && search.dataEnd(position) == position)) {
             skip(position, size);
         }
@@ -146,6 +157,48 @@ final class SegmentWalk {
         if (expected < end && !place.mayEndEarly() && (isBroken || place.isLast() || !gaps.mayFollowSegment())) {
             sink.lose(expected, end, epoch);
         }
+    }
+
+    /** Whether the walk has stopped at bytes that a power failure left unwritten, where an open ends the log. */
+    boolean hasEndedAtHole() {
+        return hasEndedAtHole;
+    }
+
+    /** Other corruption at that offset may precede flushed records, because the stored flushed offset can lag. */
+    private boolean endsAtHole(long position) throws IOException {
+        if (expected != place.keptEnd() || (position == size && expected == place.nextBase())) {
+            return false;
+        }
+        final Frame intact =
+                position == size ? null : search.after(position, search.dataEnd(position), expected, place.nextBase());
+        hasEndedAtHole = hasUnwrittenSector(position, intact == null ? size : intact.position())
+                || (intact == null && isCutOff(position));
+        if (hasEndedAtHole && position < size) {
+            tornAt = position;
+        }
+        return hasEndedAtHole;
+    }
+
+    /** Whether only zeros follow the position or a later sector boundary, up to the end of that sector. */
+    private boolean hasUnwrittenSector(long position, long end) throws IOException {
+        final ByteBuffer sector = ByteBuffer.allocate(SECTOR_BYTES);
+        final ByteBuffer zeros = ByteBuffer.allocate(SECTOR_BYTES);
+        for (long at = position; at < end; at += SECTOR_BYTES - at % SECTOR_BYTES) {
+            final int bytes = (int) Math.min(size - at, SECTOR_BYTES - at % SECTOR_BYTES);
+            file.read(sector.clear().limit(bytes), at);
+            // A base offset begins with zeros.
+            if (bytes >= Long.BYTES && sector.flip().equals(zeros.clear().limit(bytes))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether the file ends before the batch at a position does. */
+    private boolean isCutOff(long position) throws IOException {
+        final ByteBuffer header = ByteBuffer.allocate(BatchDescriptor.LENGTH_OVERHEAD);
+        file.read(header, position);
+        return header.hasRemaining() || header.getInt(BatchDescriptor.LENGTH) > size - position - header.capacity();
     }
 
     private @Nullable Frame afterCorruption(long position, boolean mayBeTorn) throws IOException {

@@ -1,9 +1,11 @@
 package io.tidemark.log.store;
 
+import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.OnCorruption;
 import io.tidemark.log.RecoveryReport;
 import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
@@ -21,6 +23,7 @@ import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.origin.StaleFiles;
+import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.recovery.LogRecovery;
 import io.tidemark.log.recovery.RecoveredLog;
@@ -198,7 +201,7 @@ abstract sealed class ClosedLog permits ClosedReplica, ClosedStandaloneLog {
         final RemoteFile file = repair == Repair.HARMLESS ? null : RemoteFile.read(fileSystem, logDir.directory());
         try (ArchiveFill archive = new ArchiveFill(logDir, file, remote)) {
             final LogSalvage segments = newSalvage(findings, cleanup, archive);
-            final boolean hasRepairs = segments.check(cleanup);
+            final boolean hasRepairs = segments.check(cleanup, endAfterPowerFailure(segments.evidence()));
             final boolean isHarmed = findings.harms() > harms;
             final boolean isRepaired = isHarmed ? repair == Repair.ALL : hasRepairs && repair != Repair.NONE;
             if (isRepaired) {
@@ -212,6 +215,22 @@ abstract sealed class ClosedLog permits ClosedReplica, ClosedStandaloneLog {
                 endRepair(segments);
             }
             return isRepaired;
+        }
+    }
+
+    /** Returns where an open ends the log, if it cuts off only unflushed records. Otherwise {@code Long.MAX_VALUE}. */
+    private long endAfterPowerFailure(LogEvidence evidence) throws IOException {
+        final boolean isFlushKnown =
+                !origin.isForeign() && !isImported && !store.offsets().areRecoveryPointsLost();
+        if (evidence.lastStop() != LastStop.MACHINE_ENDED || !isFlushKnown || firstBase() == Long.MAX_VALUE) {
+            return Long.MAX_VALUE;
+        }
+        try {
+            final long end = check(evidence, new DeferredFileCleanup()).endOffset();
+            return end >= evidence.flushedOffset() ? end : Long.MAX_VALUE;
+        } catch (final CorruptLogException | UnsupportedFormatException e) {
+            // The salvage reports it, and keeps every intact batch.
+            return Long.MAX_VALUE;
         }
     }
 

@@ -2,6 +2,7 @@ package io.tidemark.tools.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.log.Log;
 import io.tidemark.log.PowerFailures;
 import io.tidemark.log.checkpoint.FileIdentity;
 import io.tidemark.log.checkpoint.SmallFile;
@@ -21,7 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Requires that {@code log verify} accepts what a power failure has left, and that none of its notes is an alarm. */
+/** Requires that {@code log verify} and {@link Log#verify} accept what a power failure has left, without an alarm. */
 public final class ImageVerifier implements PowerFailures.Inspector {
     private static final Pattern ALARM = Pattern.compile("corrupt|records are missing|restore it|salvage");
     /** An open rejects such a log too. */
@@ -45,6 +46,10 @@ public final class ImageVerifier implements PowerFailures.Inspector {
                 findings.removeIf(finding ->
                         finding.isNote() && !ALARM.matcher(finding.toLine()).find());
                 assertEquals(List.of(), findings, image::toString);
+                // The salvage of a replica also needs the records below its high watermark.
+                if (!Files.exists(LogFile.HIGH_WATERMARKS.in(copy))) {
+                    assertEquals(List.of(), Log.verify(copy).problems(), image::toString);
+                }
             }
         } finally {
             Directories.delete(copy);
