@@ -2,6 +2,7 @@ package io.tidemark.pipeline.append;
 
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.pipeline.context.LaneFaults;
 import io.tidemark.pipeline.state.LanePartition;
@@ -32,9 +33,12 @@ public final class FullLogs {
 
     void add(LanePartition partition, DiskFullException cause) {
         if (full.isEmpty()) {
+            Throwable reason = cause.getCause();
+            boolean lacksDescriptors = reason != null && NoDescriptorException.explains(reason);
             LOG.warn(
-                    "The disk is full; replicas that cannot append hand over leadership where possible and leave"
-                            + " the ISR until there is space: {}",
+                    "{}; replicas that cannot append hand over leadership where possible and leave the ISR until"
+                            + " that ends: {}",
+                    lacksDescriptors ? "The broker is out of file descriptors" : "The disk is full",
                     cause.getMessage());
         }
         full.putIfAbsent(partition, 0);
@@ -83,7 +87,7 @@ public final class FullLogs {
             leader.onDiskFull(isFull, nowNs);
         }
         if (!isFull && full.size() == 1) {
-            LOG.info("The disk has space again: lastPartition={}", partition.log.partition());
+            LOG.info("All replicas can append again: lastPartition={}", partition.log.partition());
         }
         return isFull;
     }
