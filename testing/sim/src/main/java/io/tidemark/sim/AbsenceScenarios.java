@@ -23,11 +23,11 @@ final class AbsenceScenarios {
             RollbackTopic topic = run.create("a", 2, 3, 1, 2);
             run.backUp();
             run.scenario.isolate(run.third);
-            var unused = topic.send(run.client);
+            topic.send();
             run.scenario.runFor(SECOND_NS / 10);
             run.third.kill();
             run.repair();
-            topic.commit(run.client);
+            topic.commit();
             run.bringBack();
             expectWhole(topic);
         }
@@ -68,7 +68,7 @@ final class AbsenceScenarios {
             RollbackTopic topic = run.create("a", 1, 1, 3);
             run.backUp();
             run.third.kill();
-            topic.commit(run.client);
+            topic.commit();
             run.repair();
             run.broker(1).kill();
             run.broker(1).deleteLog("a-0");
@@ -88,15 +88,44 @@ final class AbsenceScenarios {
             run.backUp();
             run.leaveThirdAlone();
             run.scenario.await("altered", run.client.alterTopic("a", Map.of("min.isr", "1"))::isDone);
-            topic.commit(run.client);
+            topic.commit();
             run.scenario.cutFromCoordination(run.third);
             run.repair();
-            topic.commit(run.client);
+            topic.commit();
             demand("C-10", topic.state().lossEpoch() < 0, "no loss yet: " + topic);
 
             run.bringBack();
-            demand("C-10", topic.check().equals(Set.of("a-1")) && topic.hasStray(), "one record is set aside");
+            demand("C-10", topic.check().equals(List.of(1L)) && topic.hasStray(), "one record is set aside");
             demand("C-10", topic.state().lossFrom() == 1, "the offset of the loss: " + topic);
+        }
+    }
+
+    /** Broker 1 misses a reassignment away from it, and writes a second history. */
+    void shouldDeleteNoLogOfAHeldPartition() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = run.create("a", 1, 3, 1);
+            StoreBackup backup = StoreBackup.of(run.scenario.cluster);
+            run.broker(1).kill();
+            run.scenario.await("a reply", run.client.reassign("a", 0, List.of(3, 2))::isDone);
+            run.scenario.await("the move", () -> !topic.state().isHolder(1));
+            topic.commit();
+            topic.commit();
+            run.scenario.runFor(SECOND_NS);
+            topic.killClients();
+            // A clean stop saves the high watermark, so the repair chooses this log.
+            run.broker(2).beginClose(() -> {});
+            run.scenario.await("the stop", () -> !run.broker(2).isRunning());
+            run.third.kill();
+            RestoreScenarios.restoreRunningCluster(run.scenario, backup);
+            run.scenario.start(run.broker(1));
+            topic.addClient();
+            topic.commit();
+            run.scenario.start(run.broker(2));
+            RestoreScenarios.awaitRepair(run.scenario);
+            run.bringBack();
+            demand("C-10", topic.isHeld() && run.broker(1).logs().contains("a-0"), "both histories wait: " + topic);
+            RestoreFaults.decide(run.scenario.cluster, Set.of());
+            demand("C-10", topic.check().equals(List.of(3L)) && topic.hasStray(), "one record is set aside");
         }
     }
 
@@ -108,11 +137,11 @@ final class AbsenceScenarios {
             run.backUp();
             run.leaveThirdAlone();
             run.scenario.await("altered", run.client.alterTopic("a", Map.of("min.isr", "1"))::isDone);
-            topic.commit(run.client);
+            topic.commit();
             run.third.powerFail();
             run.repair();
             run.bringBack();
-            demand("C-10", topic.check().equals(Set.of("a-1")), "one record is lost");
+            demand("C-10", topic.check().equals(List.of(1L)), "one record is lost");
             demand("C-10", topic.state().lossFrom() == 1, "the offset of the loss: " + topic);
             expectWhole(safe);
         }
@@ -128,7 +157,7 @@ final class AbsenceScenarios {
                 RestoreScenarios.restoreRunningCluster(run.scenario, run.backup);
                 run.scenario.await("the repair", () -> run.rules.repairs() == 1);
                 run.leaveThirdAlone();
-                alone.commit(run.client);
+                alone.commit();
                 int epoch = shared.state().leaderEpoch();
                 if (keepsRunning) {
                     run.scenario.cutFromCoordination(run.third);
@@ -136,7 +165,7 @@ final class AbsenceScenarios {
                     run.third.kill();
                 }
                 run.repair();
-                shared.commit(run.client);
+                shared.commit();
                 demand("C-10", shared.state().leaderEpoch() == epoch, "the same epoch: " + shared);
                 run.startThird();
                 expectWhole(shared);
@@ -153,6 +182,7 @@ final class AbsenceScenarios {
             run.scenario.await("added", run.client.addPartitions("grown", 2)::isDone);
             RollbackTopic own = run.create("own", 1, 3);
             RollbackTopic replaced = run.create("twice", 1, 3);
+            replaced.killClients();
             run.third.kill();
             run.repair();
             RollbackTopic namesake = run.create("twice", 2, 1, 2);
@@ -164,7 +194,7 @@ final class AbsenceScenarios {
                     .distinct()
                     .count();
             demand("C-03", transactions == 1, "the topic appears with its partition");
-            own.commit(run.client);
+            own.commit();
             demand("C-10", grown.entry().contains("\"partitions\":2"), "two partitions: " + grown.entry());
             demand("C-10", namesake.check().isEmpty() && replaced.hasStray(), "the resumed topic keeps its name");
             demand("C-10", namesake.state().lossFrom() == 0, "it declares the loss: " + namesake);
@@ -176,6 +206,7 @@ final class AbsenceScenarios {
         try (Absence run = new Absence()) {
             run.backUp();
             RollbackTopic topic = run.create("old", 1, 3);
+            topic.killClients();
             run.third.kill();
             run.scenario.await("deleted", run.client.deleteTopic("old")::isDone);
             run.scenario.runFor(SECOND_NS);
@@ -191,6 +222,8 @@ final class AbsenceScenarios {
         try (Absence run = new Absence()) {
             RollbackTopic resumed = run.create("resumed", 2, 3, 1, 2);
             RollbackTopic held = run.create("held", 1, 3, 1);
+            resumed.killClients();
+            held.killClients();
             run.backUp();
             run.leaveThirdAlone();
             run.scenario.await("deleted", run.client.deleteTopic("resumed")::isDone);
@@ -210,13 +243,13 @@ final class AbsenceScenarios {
             RollbackTopic topic = run.create("a", 1, 3, 1);
             run.backUp();
             run.leaveThirdAlone();
-            topic.commit(run.client);
+            topic.commit();
             run.third.kill();
             run.repair();
             run.scenario.await("elected", run.client.electUnclean("a")::isDone);
-            topic.commit(run.client);
+            topic.commit();
             run.bringBack();
-            demand("C-10", topic.check().equals(Set.of("a-1")) && topic.hasStray(), "one record is set aside");
+            demand("C-10", topic.check().equals(List.of(1L)) && topic.hasStray(), "one record is set aside");
         }
     }
 
@@ -267,11 +300,11 @@ final class AbsenceScenarios {
         private final Scenario scenario = new Scenario(3, 3, 2);
         private final RepairRules rules = scenario.cluster.oracle().repairs();
         private final SimBroker third = scenario.cluster.broker(3);
-        private SteppedClient client = scenario.client.client();
+        private final SteppedClient client = scenario.client.client();
         private StoreBackup backup = StoreBackup.of(scenario.cluster);
 
         private Absence() {
-            rules.isSplit = true;
+            rules.beginSplit();
         }
 
         SimBroker broker(int id) {
@@ -279,8 +312,8 @@ final class AbsenceScenarios {
         }
 
         RollbackTopic create(String name, int minIsr, Integer... replicas) {
-            RollbackTopic topic = new RollbackTopic(scenario, client, name, List.of(replicas), minIsr);
-            topic.commit(client);
+            RollbackTopic topic = RollbackTopic.create(scenario, name, List.of(replicas), minIsr);
+            topic.commit();
             scenario.runFor(SECOND_NS);
             return topic;
         }
@@ -306,7 +339,6 @@ final class AbsenceScenarios {
                     .forEach(scenario::start);
             demand("L-20", scenario.cluster.await(15 * SECOND_NS, () -> rules.repairs() > repairs), "the repair ends");
             scenario.runFor(SECOND_NS);
-            client = scenario.cluster.addClient().client();
         }
 
         void bringBack() {

@@ -201,12 +201,14 @@ final class AdminModel {
         return List.copyOf(topics.keySet());
     }
 
+    /** Returns nothing if the topic does not exist. */
+    Stream<SeenRecord> statesOf(String name) {
+        return Stream.ofNullable(topics.get(name))
+                .flatMap(topic -> records.getOrDefault(topic.id, Map.of()).values().stream());
+    }
+
     List<SeenRecord> living() {
-        List<SeenRecord> all = new ArrayList<>();
-        topics.values()
-                .forEach(topic ->
-                        all.addAll(records.getOrDefault(topic.id, Map.of()).values()));
-        return all;
+        return topics.keySet().stream().flatMap(this::statesOf).toList();
     }
 
     /** Records an admin request, which may take effect at any time until its reply arrives. */

@@ -18,7 +18,7 @@ public final class ClientHistory {
     private static final int VALUE_BYTES = 64;
     private static final int EXAMPLES_PER_ANOMALY = 3;
 
-    private final History history = new History();
+    private final History history = new History(SimClient.TOPIC);
     private final Map<Integer, NavigableMap<Long, Long>> firstReads = new TreeMap<>();
     private final Map<Anomaly, Integer> counts = new EnumMap<>(Anomaly.class);
     private final List<String> examples = new ArrayList<>();

@@ -46,7 +46,8 @@ final class EmbeddedHosts {
                 broker.machine,
                 "client of " + host.name,
                 broker.address(),
-                process -> transports(process, broker, host));
+                process -> transports(process, broker, host),
+                cluster.history());
         clients.put(broker.id, client);
         client.start();
         if (!sending) {

@@ -164,8 +164,6 @@ final class GroupWorkload {
     }
 
     private void violate(String invariant, String text) {
-        if (!cluster.hasDeclaredLoss()) {
-            cluster.oracle().failLater(new SimViolation(invariant, text));
-        }
+        cluster.oracle().repairs().failUnlessLost(new SimViolation(invariant, text));
     }
 }

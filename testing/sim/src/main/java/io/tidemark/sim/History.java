@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,10 +58,23 @@ final class History {
         }
     }
 
+    /** A record that a consumer has returned to its application. The epoch is that of its batch. */
+    record Delivery(String consumer, Sent record, long offset, int epoch) {}
+
+    final String topic;
+
+    /** The deliveries whose consumer has reported no loss. */
+    private final List<Delivery> standing = new ArrayList<>();
+
+    private final List<Delivery> retracted = new ArrayList<>();
     private final List<Sent> sent = new ArrayList<>();
     private final Map<Integer, NavigableMap<Long, Long>> read = new TreeMap<>();
     private int acks;
     private int pending;
+
+    History(String topic) {
+        this.topic = topic;
+    }
 
     Sent send(int producer, int partition, boolean waitsForAll, boolean idempotent) {
         Sent record = new Sent(sent.size(), producer, partition, waitsForAll, idempotent);
@@ -118,6 +133,70 @@ final class History {
         if (values != null) {
             values.tailMap(fromOffset, true).clear();
         }
+    }
+
+    void onDelivered(String consumer, long id, long offset, int epoch) {
+        standing.add(new Delivery(consumer, record(id), offset, epoch));
+    }
+
+    void onLossReported(String consumer, int partition, long fromOffset) {
+        Predicate<Delivery> isCovered = delivery -> delivery.consumer.equals(consumer)
+                && delivery.record.partition == partition
+                && delivery.offset >= fromOffset;
+        standing.stream().filter(isCovered).forEach(retracted::add);
+        standing.removeIf(isCovered);
+    }
+
+    boolean hasReportedLoss() {
+        return !retracted.isEmpty();
+    }
+
+    /**
+     * Checks a topic of one partition against its final log, for a time in which the oracle had no model. Each
+     * acknowledged or delivered record that the log lacks needs a declared loss.
+     *
+     * @param log the record ids, by offset
+     * @param lossFrom the first offset of the stored declaration, or {@code Long.MAX_VALUE} without one
+     * @return the acknowledged records that are lost
+     */
+    List<Sent> takeLoss(List<Long> log, long lossFrom) {
+        List<Sent> lost = sent.stream()
+                .filter(record -> isKept(record) && !isAt(log, record.offset, record))
+                .toList();
+        for (Sent record : lost) {
+            record.isLost = true;
+            // A producer may not learn the offset of a duplicate.
+            requireDeclared(record.offset < 0 ? log.size() : record.offset, lossFrom, "acknowledged " + record);
+        }
+        Stream.concat(standing.stream(), retracted.stream())
+                .filter(delivery -> !isAt(log, delivery.offset, delivery.record))
+                .forEach(delivery -> requireDeclared(delivery.offset, lossFrom, delivery.toString()));
+        read.clear();
+        for (int offset = 0; offset < log.size(); offset++) {
+            onRead(0, offset, log.get(offset));
+        }
+        check();
+        return lost;
+    }
+
+    private void requireDeclared(long offset, long lossFrom, String what) {
+        if (offset < lossFrom) {
+            String declared = lossFrom == Long.MAX_VALUE ? "none" : Long.toString(lossFrom);
+            throw new SimViolation(
+                    "C-10",
+                    "no declared loss covers a record: topic=" + topic + ", lossFrom=" + declared + ", " + what);
+        }
+    }
+
+    /** Returns the deliveries to a consumer that the final log lacks, and whose loss it has not reported. */
+    List<Delivery> unreported(String consumer, List<Long> log) {
+        return standing.stream()
+                .filter(delivery -> delivery.consumer.equals(consumer) && !isAt(log, delivery.offset, delivery.record))
+                .toList();
+    }
+
+    private static boolean isAt(List<Long> log, long offset, Sent record) {
+        return offset < 0 ? log.contains(record.id) : offset < log.size() && log.get((int) offset) == record.id;
     }
 
     /** Returns the record ids read so far, by partition and offset. */

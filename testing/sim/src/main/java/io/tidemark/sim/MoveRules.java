@@ -116,7 +116,7 @@ final class MoveRules {
 
     private void changed(SimStore store, List<Change> changes) {
         State before = store.state();
-        if (oracle.repairs().isRolledBack()) {
+        if (oracle.repairs().isRolledBack() || oracle.repairs().isSplit()) {
             changes.forEach(store::record);
             oracle.repairs().onChanged(store, before);
             return;

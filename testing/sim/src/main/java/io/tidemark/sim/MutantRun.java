@@ -2,6 +2,9 @@ package io.tidemark.sim;
 
 /** The entry point that a {@link MutantLoader} calls. Only JDK types cross the class loader boundary. */
 public final class MutantRun {
+    /** The plan that runs only the seed's {@link RollbackRun}. */
+    private static final String ROLLBACK_RUN = "ROLLBACK_RUN";
+
     private MutantRun() {}
 
     /**
@@ -10,7 +13,7 @@ public final class MutantRun {
      * @return the id of the violated invariant, the text of any other failure, or an empty string if the run passed
      */
     public static String run(String scenario, long seed, String plan) {
-        if (scenario.isEmpty()) {
+        if (scenario.isEmpty() && !plan.equals(ROLLBACK_RUN)) {
             SimViolation violation = SimRun.of(seed, plan, false)
                     .withEmbeddedClients(false)
                     .run()
@@ -18,7 +21,11 @@ public final class MutantRun {
             return violation == null ? "" : violation.invariant();
         }
         try {
-            Scenarios.run(scenario);
+            if (scenario.isEmpty()) {
+                RollbackRun.check(seed, false);
+            } else {
+                Scenarios.run(scenario);
+            }
             return "";
         } catch (SimViolation violation) {
             return violation.invariant();

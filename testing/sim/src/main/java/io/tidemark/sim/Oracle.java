@@ -241,7 +241,7 @@ final class Oracle implements SimBroker.Listener {
     }
 
     private void put(Entry entry) {
-        if (repairs.isSplit || (repairs.isRolledBack() && !entry.key().path().startsWith("/brokers/ids/"))) {
+        if (repairs.isRolledBack() && !entry.key().path().startsWith("/brokers/ids/")) {
             return;
         }
         String path = entry.key().path();
@@ -264,7 +264,7 @@ final class Oracle implements SimBroker.Listener {
             repairs.onRegistered(broker);
             checkStillElectable(broker, seen);
         } else if (path.startsWith("/brokers/to")) {
-            boolean isLoaded = path.startsWith("/brokers/topics/" + SimClient.TOPIC + "/");
+            boolean isLoaded = !repairs.isSplit() && path.startsWith("/brokers/topics/" + SimClient.TOPIC + "/");
             admin.put(path, entry.valueText(), registered, !isLoaded);
             if (isLoaded && path.endsWith("/state")) {
                 String[] parts = path.split("/", -1);
@@ -469,9 +469,6 @@ final class Oracle implements SimBroker.Listener {
 
     @Override
     public void onLane(SimBroker broker) {
-        if (repairs.isSplit) {
-            return;
-        }
         failures.check(broker);
         for (ReplicaView view : loaded(broker)) {
             Mirror mirror = mirror(broker.id, view.partition());
@@ -492,9 +489,32 @@ final class Oracle implements SimBroker.Listener {
         }
     }
 
-    /** Returns the replicas of the topic under load. For other topics, only states and roles are checked. */
+    /** Returns the replicas whose logs the oracle models. For other topics, only states and roles are checked. */
     List<ReplicaView> loaded(SimBroker broker) {
-        return broker.replicas(admin.loadedId());
+        return repairs.isSplit() ? List.of() : broker.replicas(admin.loadedId());
+    }
+
+    /** Forgets the logs of the topic under load. */
+    void dropModels() {
+        models.clear();
+        mirrors.clear();
+    }
+
+    /** Models the logs again. Each partition must have a leader that has committed its whole log. */
+    void loadModels() {
+        for (int partition = 0; partition < admin.partitions(SimClient.TOPIC); partition++) {
+            SeenRecord state = admin.stateOf(SimClient.TOPIC, partition);
+            Mirror leader = new Mirror(cluster.broker(state.leader().broker()), partition);
+            leader.batches.addAll(leader.stored.find(0, Long.MAX_VALUE));
+            model(partition).load(state, leader);
+        }
+        cluster.brokers().forEach(this::onLane);
+    }
+
+    /** A repair that has not heard of a second history or an earlier repair may write a lower controller epoch. */
+    void loadControllerEpoch() {
+        controllerEpoch =
+                Long.parseLong(cluster.store().text("/controller_epoch").strip());
     }
 
     /** Called when a process dies during a step. Its writes count; its in-memory state does not. */

@@ -71,6 +71,14 @@ final class PartitionModel {
         return before;
     }
 
+    /** Starts a new model with a stored state, and with the leader's log as the committed one. */
+    void load(SeenRecord state, Mirror leader) {
+        record = state;
+        records.put(state.partitionEpoch(), state);
+        lossEpoch = state.lossEpoch();
+        commit(leader, leader.end(), state.leaderEpoch());
+    }
+
     /** Returns the states of a leader epoch within a range of partition epochs, newest first. */
     List<SeenRecord> records(int leaderEpoch, int from, int to) {
         List<SeenRecord> some = new ArrayList<>(

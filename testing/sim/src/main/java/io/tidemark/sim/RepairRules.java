@@ -9,12 +9,13 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores backups of the coordination store, and checks the repairs that follow (C-09, C-10).
  *
  * <p>The oracle models one history of the metadata. Until a restored store is fenced, it therefore accepts no
- * other write, unless a scenario allows that.
+ * other write, unless a run calls {@link #beginSplit}.
  */
 final class RepairRules {
     static final String REPAIRED = "metadata repaired by the brokers";
@@ -40,8 +41,11 @@ final class RepairRules {
     /** Whether a scenario expects every broker to find the rollback by itself. */
     boolean haveAllEvidence;
 
-    /** Whether a scenario lets a second history begin. The oracle then checks nothing any more. */
-    boolean isSplit;
+    private boolean isSplit;
+    private boolean hasSecondHistory;
+
+    /** The first violation during a split that a declared loss would explain. */
+    private @Nullable SimViolation unexplained;
 
     RepairRules(SimCluster cluster, Oracle oracle) {
         this.cluster = cluster;
@@ -51,6 +55,42 @@ final class RepairRules {
     /** Returns whether the store was restored, and has not been repaired since. */
     boolean isRolledBack() {
         return isRolledBack;
+    }
+
+    /**
+     * Lets a second history begin at the next restore. The oracle still checks the store after each repair, but has no
+     * model of the logs until {@link #endSplit}.
+     */
+    void beginSplit() {
+        isSplit = true;
+        oracle.dropModels();
+    }
+
+    boolean isSplit() {
+        return isSplit;
+    }
+
+    /** Returns whether a broker has served the older data of a restored store during this split (R17). */
+    boolean hasSecondHistory() {
+        return isSplit && hasSecondHistory;
+    }
+
+    /** Call when all brokers have returned, and the topic under load has equal replicas. */
+    void endSplit() {
+        isSplit = false;
+        oracle.loadModels();
+        if (unexplained != null) {
+            failUnlessLost(unexplained);
+        }
+    }
+
+    /** Fails the run unless a workload's topic has a declared loss. During a split, that may come later. */
+    void failUnlessLost(SimViolation violation) {
+        if (isSplit) {
+            unexplained = Objects.requireNonNullElse(unexplained, violation);
+        } else if (!cluster.hasDeclaredLoss()) {
+            oracle.failLater(violation);
+        }
     }
 
     int repairs() {
@@ -109,7 +149,8 @@ final class RepairRules {
     void onRegistered(int broker) {
         uncounted.remove(broker);
         unaware.remove(broker);
-        if (isRolledBack()) {
+        hasSecondHistory |= isRolledBack;
+        if (isRolledBack && !isSplit) {
             throw new SimViolation("C-09", "a broker registered with a restored store: broker=" + broker);
         }
         hiddenLosses.stream()
@@ -125,15 +166,14 @@ final class RepairRules {
         }
     }
 
-    /** Called after each change of a store that is rolled back. */
+    /** Called after each change of a store that is rolled back or split. */
     void onChanged(SimStore store, SimStore.State before) {
+        // A broker that finds its own epochs repeated begins another repair (R41).
+        isRolledBack |= store.state() == SimStore.State.IMPORTING;
         if (isRestoring || before != SimStore.State.IMPORTING || store.state() != SimStore.State.OPEN) {
             return;
         }
         repairs++;
-        if (isSplit) {
-            return;
-        }
         isRolledBack = false;
         unaware.clear();
         cluster.brokers().stream().filter(broker -> !isAbsent(broker)).forEach(broker -> unaware.add(broker.id));
@@ -146,6 +186,10 @@ final class RepairRules {
         oracle.admin().reload(store.entries());
         if (!Objects.equals(loaded, oracle.admin().loadedId())) {
             throw new SimViolation("C-10", "a repair has dropped the topic under load");
+        }
+        if (isSplit) {
+            oracle.loadControllerEpoch();
+            return;
         }
         store.entries().values().stream()
                 .filter(entry -> entry.key().path().startsWith(SimStore.DIVERGED))

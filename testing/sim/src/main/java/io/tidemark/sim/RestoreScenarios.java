@@ -119,11 +119,11 @@ final class RestoreScenarios {
 
     /** Broker 3 has the only copy of a record of another topic, and the operator gives that broker up. */
     void shouldQuarantineOnlyTheLogThatHasDiverged(Scenario scenario) {
-        RollbackTopic topic = new RollbackTopic(scenario, scenario.client.client(), "a", List.of(3, 1), 1);
+        RollbackTopic topic = RollbackTopic.create(scenario, "a", List.of(3, 1), 1);
         SimBroker first = scenario.cluster.broker(1);
         SimBroker third = scenario.cluster.broker(3);
         StoreBackup backup = backUpBefore(scenario, () -> scenario.kill(first));
-        topic.commit(scenario.client.client());
+        topic.commit();
         scenario.kill(third);
         restoreRunningCluster(scenario, backup);
         awaitReason(scenario, scenario.cluster.broker(2), "waits for brokers");

@@ -6,15 +6,17 @@ import static io.tidemark.sim.Scenario.demand;
 import io.tidemark.client.internal.SteppedClient;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -22,25 +24,32 @@ import java.util.function.BooleanSupplier;
  * it lets brokers without evidence write a second history before the repair.
  */
 final class RollbackRun {
+    /** The number of topics that the backup has. */
+    private static final int OLD_TOPICS = 3;
+
     private final Scenario scenario;
     private final SimCluster cluster;
+    private final RepairRules rules;
     private final SplittableRandom random;
     private final List<RollbackTopic> topics = new ArrayList<>();
 
     /** The topics whose min ISR or replicas have changed, so that the reporting brokers may know other ones. */
     private final Set<RollbackTopic> changed = new HashSet<>();
 
-    /** The topics for which the brokers cannot rule out a loss, because of their logs or their last ISR. */
-    private final Set<RollbackTopic> doubtful = new HashSet<>();
+    /** The logs for which the brokers cannot rule out a loss, because of their files or their last ISR. */
+    private final Set<String> doubtful = new HashSet<>();
+
+    /** The records that a partition has acknowledged after it resumed. */
+    private final List<History.Sent> kept = new ArrayList<>();
 
     private final Set<Integer> lostPower = new TreeSet<>();
     private final List<SimBroker> absent = new ArrayList<>();
-    private SteppedClient client;
-    private boolean hasSecondHistory;
+    private final SteppedClient client;
 
     private RollbackRun(Scenario scenario, SplittableRandom random) {
         this.scenario = scenario;
         this.cluster = scenario.cluster;
+        this.rules = cluster.oracle().repairs();
         this.random = random;
         this.client = scenario.client.client();
     }
@@ -53,16 +62,17 @@ final class RollbackRun {
     }
 
     private void play() {
-        cluster.oracle().repairs().isSplit = true;
-        create(3, 2);
+        cluster.addClient().work();
+        topics.add(RollbackTopic.underLoad(cluster));
         create(3, 2);
         create(random.nextInt(1, 4), 1);
         for (int i = random.nextInt(6); i > 0; i--) {
             SimBroker restarted = pick(running());
-            restarted.kill();
+            scenario.kill(restarted);
             scenario.start(restarted);
-            topics.forEach(topic -> topic.commit(client));
+            topics.forEach(RollbackTopic::commit);
         }
+        Runnable finishWorkload = startWorkload();
         scenario.runFor(2 * SECOND_NS);
         StoreBackup backup = StoreBackup.of(cluster);
         for (int i = random.nextInt(1, 7); i > 0; i--) {
@@ -71,36 +81,45 @@ final class RollbackRun {
         }
         Map<RollbackTopic, SeenRecord> before = new LinkedHashMap<>();
         topics.forEach(topic -> before.put(topic, topic.state()));
+        rules.beginSplit();
         rollBack(backup);
-        Set<String> kept = new TreeSet<>();
-        before.forEach((topic, state) -> checkResumed(topic, state, kept));
+        before.forEach(this::checkResumed);
         if (random.nextInt(4) == 0) {
-            topics.stream().filter(this::dependsOnOneReplica).forEach(doubtful::add);
+            doubt((log, state) -> dependsOnOneReplica(state));
             RestoreScenarios.restoreRunningCluster(scenario, backup);
             awaitRepair();
         }
         bringBack();
-        // A power failure can remove the only directory of a new topic.
-        topics.subList(3, topics.size())
-                .removeIf(topic -> !topic.exists()
-                        && lostPower.containsAll(
-                                Objects.requireNonNull(before.get(topic)).assignment()));
-        for (RollbackTopic topic : topics) {
-            // Nothing shows where two histories have parted if one has lost its records in a power failure (R39).
-            boolean mayLackEvidence =
-                    hasSecondHistory && topic.exists() && topic.state().canSplit() && powerFailures(topic.state()) > 0;
-            Set<String> lost = topic.check(mayLackEvidence);
-            demand("C-10", Collections.disjoint(lost, kept), "a resumed history stays: " + topic);
-            boolean needsStray = !lost.isEmpty() && lostPower.isEmpty();
-            demand("C-10", !needsStray || cluster.await(10 * SECOND_NS, topic::hasStray), "a stray log of " + topic);
-            demand("C-10", isDoubtful(topic) || topic.state().lossEpoch() < 0, "no declared loss in " + topic);
+        before.forEach(this::checkRecords);
+        topics.subList(1, topics.size()).forEach(RollbackTopic::killClients);
+        states().forEach((log, state) ->
+                demand("C-10", state.lossEpoch() < 0 || isDoubtful(log, state), "no loss in " + log + ": " + state));
+
+        scenario.await("a full ISR of " + topics.get(0), topics.get(0)::isSettled);
+        rules.endSplit();
+        topics.get(0).commit();
+        finishWorkload.run();
+        // The brokers would restore the balance only after minutes.
+        for (String name : cluster.oracle().admin().names()) {
+            scenario.await("a reply", client.electPreferred(name)::isDone);
         }
+        scenario.end();
+    }
+
+    /** Starts either a group or transactions, and returns the final check. */
+    private Runnable startWorkload() {
+        if (random.nextBoolean()) {
+            return TransactionWorkload.start(cluster, random.nextLong())::finish;
+        }
+        GroupWorkload groups = new GroupWorkload(cluster, random.nextLong());
+        groups.start();
+        return groups::finish;
     }
 
     private void create(int replicas, int minIsr) {
         List<Integer> assignment = some(replicas);
-        topics.add(new RollbackTopic(
-                scenario, client, "r" + topics.size(), assignment, Math.min(minIsr, assignment.size())));
+        topics.add(
+                RollbackTopic.create(scenario, "r" + topics.size(), assignment, Math.min(minIsr, assignment.size())));
     }
 
     private void change() {
@@ -120,7 +139,7 @@ final class RollbackRun {
                 if (!broker.isRunning()) {
                     scenario.start(broker);
                 } else if (running().size() > 1) {
-                    broker.kill();
+                    scenario.kill(broker);
                 }
                 scenario.runFor(SECOND_NS);
             }
@@ -130,37 +149,32 @@ final class RollbackRun {
     /** Some of these writes fail, or are still waiting at the next step. */
     private void write() {
         for (int i = random.nextInt(1, 4); i > 0; i--) {
-            send();
+            topics.forEach(RollbackTopic::send);
             scenario.runFor(SECOND_NS / 10 + random.nextLong(2 * SECOND_NS));
-        }
-    }
-
-    private void send() {
-        for (RollbackTopic topic : topics) {
-            var unused = topic.send(client);
         }
     }
 
     private void rollBack(StoreBackup backup) {
         List<SimBroker> down =
                 cluster.brokers().stream().filter(broker -> !broker.isRunning()).toList();
-        hasSecondHistory = !down.isEmpty() && random.nextInt(3) == 0;
-        send();
+        boolean startAlone = !down.isEmpty() && random.nextInt(3) == 0;
+        topics.forEach(RollbackTopic::send);
         scenario.runFor(random.nextLong(SECOND_NS / 100));
         List<Integer> leaving = some(random.nextInt(3));
         running().stream()
-                .filter(broker -> hasSecondHistory || leaving.contains(broker.id))
+                .filter(broker -> startAlone || leaving.contains(broker.id))
                 .forEach(this::takeAway);
         RestoreScenarios.restoreRunningCluster(scenario, backup);
         for (SimBroker broker : down) {
-            if (hasSecondHistory || random.nextBoolean()) {
+            if (startAlone || random.nextBoolean()) {
                 scenario.start(broker);
             } else {
                 absent.add(broker);
             }
         }
-        if (hasSecondHistory) {
-            client = cluster.addClient().client();
+        if (startAlone) {
+            topics.forEach(RollbackTopic::addClient);
+            scenario.runFor(SECOND_NS);
             write();
             List.copyOf(absent).stream()
                     .filter(broker -> !leaving.contains(broker.id))
@@ -187,22 +201,21 @@ final class RollbackRun {
 
     /** The operator starts the repair if no broker has evidence. */
     private void awaitRepair() {
-        int repairs = cluster.oracle().repairs().repairs();
-        BooleanSupplier hasEnded = () -> cluster.oracle().repairs().repairs() > repairs;
+        int repairs = rules.repairs();
+        BooleanSupplier hasEnded = () -> rules.repairs() > repairs;
         if (!cluster.await(3 * SECOND_NS, () -> isFenced() || hasEnded.getAsBoolean())) {
             RestoreFaults.begin(cluster);
         }
         cluster.await(25 * SECOND_NS, hasEnded);
-        client = cluster.addClient().client();
     }
 
     /** A partition with enough replicas must resume, and keep what it acknowledges from then on. */
-    private void checkResumed(RollbackTopic topic, SeenRecord state, Set<String> kept) {
+    private void checkResumed(RollbackTopic topic, SeenRecord state) {
         long missing = state.assignment().stream()
                 .filter(broker -> lostPower.contains(broker) || absent.contains(cluster.broker(broker)))
                 .count();
         // A replica outside the ISR may not know the topic, and then counts as damaged.
-        boolean isKnown = topics.indexOf(topic) < 3
+        boolean isKnown = topics.indexOf(topic) < OLD_TOPICS
                 || state.isr().size() == state.assignment().size();
 
         if (missing >= state.minIsr() || !isKnown || changed.contains(topic)) {
@@ -215,19 +228,39 @@ final class RollbackRun {
         List<SimBroker> reporting = cluster.brokers().stream()
                 .filter(each -> !absent.contains(each))
                 .toList();
-        if (topic.isHeld() && (state.canSplit() || (hasSecondHistory && missing > 0)) && topic.hasConflict(reporting)) {
+        if (topic.isHeld()
+                && (state.canSplit() || (rules.hasSecondHistory() && missing > 0))
+                && hasConflict(topic.log, reporting)) {
             return;
         }
-        demand("L-20", !isFenced() && topic.exists() && !topic.isHeld(), "resumes without " + absent + ": " + topic);
+        demand("L-20", !isFenced() && topic.exists() && !topic.isHeld(), "resumes with enough replicas: " + topic);
         if (state.assignment().size() - missing >= state.minIsr()) {
-            topic.commit(client);
-            kept.addAll(topic.acknowledged.keySet());
+            kept.addAll(topic.commit());
         }
+    }
+
+    private void checkRecords(RollbackTopic topic, SeenRecord before) {
+        // A power failure can remove every directory of a new topic.
+        if (topics.indexOf(topic) >= OLD_TOPICS && !topic.exists() && lostPower.containsAll(before.assignment())) {
+            return;
+        }
+        // Nothing shows where two histories have parted if one has lost its only copy in a power failure (R39).
+        boolean mayLackEvidence =
+                (rules.hasSecondHistory() || rules.repairs() > 1) && before.minIsr() == 1 && powerFailures(before) > 0;
+        List<Long> lost = topic.check(mayLackEvidence);
+        demand("C-10", kept.stream().noneMatch(record -> record.isLost), "a resumed history stays: " + topic);
+        boolean needsStray = !lost.isEmpty() && powerFailures(before) == 0;
+        demand("C-10", !needsStray || cluster.await(10 * SECOND_NS, topic::hasStray), "a stray log of " + topic);
+        boolean isDeclared = topic.state().lossEpoch() >= 0;
+        demand(
+                "I-17",
+                isDeclared || rules.hasSecondHistory() || !topic.history.hasReportedLoss(),
+                "no loss is reported in " + topic);
     }
 
     private void bringBack() {
         boolean wasFenced = isFenced();
-        int repairs = cluster.oracle().repairs().repairs();
+        int repairs = rules.repairs();
         while (!absent.isEmpty()) {
             SimBroker broker = pick(absent);
             bringBack(broker);
@@ -240,14 +273,14 @@ final class RollbackRun {
             }
         }
         scenario.await("all registrations", () -> cluster.brokers().stream().allMatch(this::isRegistered));
-        demand("L-20", wasFenced || cluster.oracle().repairs().repairs() == repairs, "a return needs no fence");
-        for (RollbackTopic topic : topics) {
-            if (topic.isHeld() && topic.state().canSplit() && topic.hasConflict(cluster.brokers())) {
-                doubtful.add(topic);
-            }
-            demand("L-20", !topic.isHeld() || isDoubtful(topic), "resumes without consent: " + topic);
-        }
-        if (topics.stream().anyMatch(RollbackTopic::isHeld)) {
+        demand("L-20", wasFenced || rules.repairs() == repairs, "a return needs no fence");
+        // With min ISR 1, or after a power failure, one copy of a tail may be all that is left of a commit.
+        doubt((log, state) -> state.isHeld()
+                && (state.canSplit() || powerFailures(state) > 0)
+                && hasConflict(log, cluster.brokers()));
+        states().forEach((log, state) ->
+                demand("L-20", !state.isHeld() || isDoubtful(log, state), log + " resumes without consent: " + state));
+        if (cluster.oracle().admin().living().stream().anyMatch(SeenRecord::isHeld)) {
             RestoreFaults.decide(cluster, Set.of());
         }
     }
@@ -263,16 +296,43 @@ final class RollbackRun {
     }
 
     /** Returns whether acknowledged records may be lost, or the brokers cannot rule that out. */
-    private boolean isDoubtful(RollbackTopic topic) {
-        SeenRecord state = topic.state();
-        return powerFailures(state) >= state.minIsr() || changed.contains(topic) || doubtful.contains(topic);
+    private boolean isDoubtful(String log, SeenRecord state) {
+        return powerFailures(state) >= state.minIsr()
+                || doubtful.contains(log)
+                || changed.stream().anyMatch(topic -> topic.log.equals(log));
+    }
+
+    private void doubt(BiPredicate<String, SeenRecord> hasReason) {
+        states().forEach((log, state) -> {
+            if (hasReason.test(log, state)) {
+                doubtful.add(log);
+            }
+        });
+    }
+
+    /** Returns the states of all partitions, including those of the groups and transactions, by log name. */
+    private Map<String, SeenRecord> states() {
+        AdminModel admin = cluster.oracle().admin();
+        Map<String, SeenRecord> states = new TreeMap<>();
+        for (String name : admin.names()) {
+            for (int partition = 0; partition < admin.partitions(name); partition++) {
+                states.put(name + "-" + partition, admin.stateOf(name, partition));
+            }
+        }
+        return states;
     }
 
     /** A partition that has resumed with one member has not met its min ISR since, so one failure is a risk (R40). */
-    private boolean dependsOnOneReplica(RollbackTopic topic) {
-        return topic.exists()
-                && topic.state().isr().size() + topic.state().elr().size() == 1
-                && powerFailures(topic.state()) > 0;
+    private boolean dependsOnOneReplica(SeenRecord state) {
+        return state.isr().size() + state.elr().size() == 1 && powerFailures(state) > 0;
+    }
+
+    /** Returns whether two of these brokers have different batches at one offset in their files. */
+    private static boolean hasConflict(String log, List<SimBroker> brokers) {
+        Map<Long, SeenBatch> first = new HashMap<>();
+        return brokers.stream()
+                .flatMap(broker -> broker.batchesOf(log).stream())
+                .anyMatch(batch -> !batch.isSameAs(first.computeIfAbsent(batch.base(), base -> batch)));
     }
 
     private long powerFailures(SeenRecord state) {

@@ -2,49 +2,66 @@ package io.tidemark.sim;
 
 import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.NewTopic;
-import io.tidemark.client.ProducerConfig;
-import io.tidemark.client.internal.SteppedClient;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 
 /**
- * A topic of one partition that remembers its acknowledged records. It reads the store and the logs itself, because the
- * oracle models only one history of the metadata.
+ * A topic of one partition with its clients and their {@link History}. It reads the store and the logs itself, because
+ * the oracle models only one history of the metadata.
  */
 final class RollbackTopic {
     final String name;
+    final String log;
+    final History history;
 
-    /** The offsets of the values that were acknowledged with acks ALL. */
-    final Map<String, Long> acknowledged = new LinkedHashMap<>();
-
-    private final Scenario scenario;
+    private final SimCluster cluster;
     private final UUID id;
-    private int sent;
+    private final List<SimClient> clients = new ArrayList<>();
 
-    RollbackTopic(Scenario scenario, SteppedClient client, String name, List<Integer> replicas, int minIsr) {
-        this.scenario = scenario;
-        this.name = name;
-        NewTopic topic = NewTopic.builder(name)
-                .assignment(List.of(replicas))
-                .minIsr(minIsr)
-                .build();
-        scenario.await("the creation of " + name, client.createTopic(topic)::isDone);
+    private RollbackTopic(SimCluster cluster, History history) {
+        this.cluster = cluster;
+        this.history = history;
+        this.name = history.topic;
+        this.log = name + "-0";
         this.id = UUID.fromString(Json.text(Json.object(entry()), "topicId"));
     }
 
+    /** Returns the topic under load. Its clients must be open. */
+    static RollbackTopic underLoad(SimCluster cluster) {
+        RollbackTopic topic = new RollbackTopic(cluster, cluster.history());
+        topic.clients.addAll(cluster.clients());
+        return topic;
+    }
+
+    static RollbackTopic create(Scenario scenario, String name, List<Integer> replicas, int minIsr) {
+        NewTopic wanted = NewTopic.builder(name)
+                .assignment(List.of(replicas))
+                .minIsr(minIsr)
+                .build();
+        scenario.await("the creation of " + name, scenario.client.client().createTopic(wanted)::isDone);
+        RollbackTopic topic = new RollbackTopic(scenario.cluster, new History(name));
+        topic.addClient();
+        scenario.await("the metadata of " + name, topic::areClientsOpen);
+        return topic;
+    }
+
+    /** A second history needs a new client, because an old one ignores the epochs that it has seen before. */
+    void addClient() {
+        SimClient client = cluster.addClient(history);
+        client.open();
+        clients.add(client);
+    }
+
+    void killClients() {
+        clients.forEach(SimClient::kill);
+        clients.clear();
+    }
+
     String entry() {
-        return scenario.cluster.store().text("/brokers/topics/" + name + "/topic");
+        return cluster.store().text("/brokers/topics/" + name + "/topic");
     }
 
     String statePath() {
@@ -52,7 +69,7 @@ final class RollbackTopic {
     }
 
     String stateText() {
-        return scenario.cluster.store().text(statePath());
+        return cluster.store().text(statePath());
     }
 
     boolean exists() {
@@ -67,89 +84,105 @@ final class RollbackTopic {
         return exists() && state().isHeld();
     }
 
-    /** Sends a record, unless the client finds no such topic within a second. */
-    CompletableFuture<?> send(SteppedClient client) {
-        boolean isKnown = scenario.cluster.await(SECOND_NS, () -> {
-            client.follow(name);
-            return client.partitions(name) != null;
-        });
-        if (!isKnown) {
-            return CompletableFuture.failedFuture(new IllegalStateException("unknown topic: " + name));
-        }
-        String value = name + "-" + sent++;
-        ProducerConfig config =
-                ProducerConfig.builder().blockTimeout(Duration.ZERO).build();
-        return client.producer(config)
-                .send(name, null, value.getBytes(UTF_8))
-                .thenAccept(result -> acknowledged.put(value, result.offset()));
+    /** Sends a record from each client that has found the topic. */
+    void send() {
+        clients.stream().filter(SimClient::isWorking).forEach(client -> client.send(true));
     }
 
-    void commit(SteppedClient client) {
-        scenario.await("the metadata of " + name, () -> {
-            client.follow(name);
-            return client.partitions(name) != null;
-        });
-        CompletableFuture<?> result = send(client);
-        boolean isDone = scenario.cluster.await(30 * SECOND_NS, result::isDone);
-        demand("L-20", isDone && !result.isCompletedExceptionally(), "a write to " + this + ": " + result);
+    /** Returns an acknowledged record of each client. */
+    List<History.Sent> commit() {
+        demand("L-20", cluster.await(30 * SECOND_NS, this::areClientsOpen), "the metadata of " + this);
+        return clients.stream().map(this::commit).toList();
+    }
+
+    private History.Sent commit(SimClient client) {
+        History.Sent record = awaitOutcome(client.send(true));
+        // A leader that lacks a producer's last records cannot tell whether the next one is a duplicate.
+        if (record.outcome == History.Outcome.UNKNOWN) {
+            record = awaitOutcome(client.send(true));
+        }
+        demand("L-20", record.outcome == History.Outcome.OK, "a write to " + this + ": " + record);
+        return record;
+    }
+
+    private History.Sent awaitOutcome(History.Sent record) {
+        cluster.await(20 * SECOND_NS, () -> record.outcome != History.Outcome.PENDING);
+        return record;
+    }
+
+    private boolean areClientsOpen() {
+        return clients.stream().allMatch(SimClient::isWorking);
     }
 
     boolean isSettled() {
         SeenRecord state = state();
         return state.leader().broker() >= 0
+                && hasLeaderCommitted(state)
                 && state.target().isEmpty()
-                && state.isr().size() == state.assignment().size();
+                && state.isr().size() == state.assignment().size()
+                && state.isr().stream().allMatch(this::isRegistered)
+                && history.pending() == 0;
     }
 
-    /** Returns whether two of these brokers have different batches at one offset in their files. */
-    boolean hasConflict(List<SimBroker> brokers) {
-        Map<Long, SeenBatch> first = new HashMap<>();
-        return brokers.stream()
-                .flatMap(broker -> broker.batchesOf(name + "-0").stream())
-                .anyMatch(batch -> !batch.isSameAs(first.computeIfAbsent(batch.base(), base -> batch)));
+    private boolean hasLeaderCommitted(SeenRecord state) {
+        return cluster.broker(state.leader().broker()).replicas(id).stream()
+                .anyMatch(view -> view.partition() == 0
+                        && view.partitionEpoch() == state.partitionEpoch()
+                        && view.highWatermark() == view.logEndOffset());
+    }
+
+    private boolean isRegistered(SeenRecord.Member member) {
+        SeenBroker process = cluster.oracle().registered().get(member.broker());
+        return process != null && process.incarnation() == member.incarnation();
     }
 
     boolean hasStray() {
-        return scenario.cluster.brokers().stream()
+        return cluster.brokers().stream()
                 .flatMap(broker -> broker.logs().stream())
-                .anyMatch(log -> log.startsWith(name + "-0.") && log.endsWith("-stray"));
+                .anyMatch(directory -> directory.startsWith(log + ".") && directory.endsWith("-stray"));
     }
 
-    /** Waits for equal replicas, and returns the acknowledged values that they lack. These need a declared loss. */
-    Set<String> check() {
+    /** Waits for equal replicas, checks the history, and returns the ids of the lost acknowledged records. */
+    List<Long> check() {
         return check(false);
     }
 
-    Set<String> check(boolean acceptsAnyOffset) {
-        demand("C-10", scenario.cluster.await(30 * SECOND_NS, this::exists), "the topic is kept: " + name);
-        demand("L-20", scenario.cluster.await(60 * SECOND_NS, this::isSettled), "a full ISR of " + this);
-        boolean areEqual = scenario.cluster.await(10 * SECOND_NS, () -> areOpen() && logs().size() == 1);
-        demand("C-10", areEqual, "equal replicas of " + this + ": " + logs());
-        List<String> log = logs().get(0);
-        Map<String, Long> lost = new TreeMap<>(acknowledged);
-        lost.entrySet()
-                .removeIf(ack -> ack.getValue() < log.size()
-                        && log.get(ack.getValue().intValue()).equals(ack.getKey()));
-        SeenRecord state = state();
-        boolean isDeclared = lost.values().stream()
-                .allMatch(offset -> state.lossEpoch() >= 0 && (acceptsAnyOffset || state.lossFrom() <= offset));
-        demand("C-10", isDeclared, "a declared loss of " + lost + " in " + this);
-        demand("I-19", Set.copyOf(log).size() == log.size(), "no duplicates in " + log);
-        return lost.keySet();
+    /** Like {@link #check()}, but can let a declared loss cover the records below its offset too. */
+    List<Long> check(boolean acceptsAnyOffset) {
+        clients.forEach(SimClient::stopSending);
+        demand("C-10", cluster.await(30 * SECOND_NS, this::exists), "the topic is kept: " + name);
+        demand("L-20", cluster.await(60 * SECOND_NS, this::isSettled), "a full ISR of " + this);
+        demand("C-10", cluster.await(10 * SECOND_NS, () -> logs().size() == 1), "equal replicas of " + this);
+        List<SeenBatch> batches = logs().get(0);
+        List<Long> ids = batches.stream().flatMap(batch -> batch.ids().stream()).toList();
+        for (SimClient client : clients) {
+            boolean isAtEnd = cluster.await(
+                    10 * SECOND_NS,
+                    () -> client.positionOf(0) == ids.size() && isTold(history.unreported(client.name, ids), batches));
+            demand(
+                    "I-17",
+                    isAtEnd,
+                    client.name + " reads " + ids.size() + " records and reports each loss: position="
+                            + client.positionOf(0) + ", unreported=" + history.unreported(client.name, ids) + ", "
+                            + this);
+        }
+        long lossFrom = acceptsAnyOffset ? 0 : state().lossFrom();
+        return history.takeLoss(ids, state().lossEpoch() < 0 ? Long.MAX_VALUE : lossFrom).stream()
+                .map(record -> record.id)
+                .toList();
     }
 
-    private boolean areOpen() {
-        return state().assignment().stream()
-                .noneMatch(
-                        broker -> scenario.cluster.broker(broker).replicas(id).isEmpty());
+    /** A consumer cannot find a loss if the last lost record that it has read is of an epoch with two leaders (R39). */
+    private static boolean isTold(List<History.Delivery> unreported, List<SeenBatch> batches) {
+        return unreported.isEmpty()
+                || batches.stream()
+                        .anyMatch(batch -> batch.epoch()
+                                == unreported.get(unreported.size() - 1).epoch());
     }
 
-    private List<List<String>> logs() {
+    private List<List<SeenBatch>> logs() {
         return state().assignment().stream()
-                .map(broker -> scenario.cluster.broker(broker).replicas(id).stream()
-                        .flatMap(view -> view.log().read(0, 10_000).stream())
-                        .map(record -> new String(Objects.requireNonNull(record.value()), UTF_8))
-                        .toList())
+                .map(broker -> cluster.broker(broker).batchesOf(log))
                 .distinct()
                 .toList();
     }

@@ -294,8 +294,7 @@ final class SimBroker {
     }
 
     boolean isClosing() {
-        BrokerProcess running = process;
-        return running != null && running.isClosing;
+        return process != null && process.isClosing;
     }
 
     @Nullable
@@ -399,8 +398,7 @@ final class SimBroker {
 
     /** Covers the current process only. */
     boolean hasDiskFailed() {
-        BrokerProcess running = process;
-        return running != null && disk.failures() > running.failuresBefore;
+        return process != null && disk.failures() > process.failuresBefore;
     }
 
     /** Makes a crashed disk usable by the next process. */
@@ -605,9 +603,11 @@ final class SimBroker {
 
     /** Salvages a log of the topic under load, as the command does. The process must be dead. */
     void salvage(int partition) {
-        FileSystem view = new SimDisk(
-                disk, cluster.world().random(), false, cluster.oracle().sometimes(), restores);
-        StoreSalvage.run(view, logDirectory(partition), false, (checkedBytes, totalBytes) -> {});
+        StoreSalvage.run(
+                new SimDisk(disk, cluster.world().random(), false, oracle().sometimes(), restores),
+                logDirectory(partition),
+                false,
+                (checkedBytes, totalBytes) -> {});
     }
 
     /** The process must be dead. */

@@ -56,6 +56,7 @@ final class SimClient extends SimProcess {
     private final SteppedClient client;
     private final SimAgent agent;
     private final History history;
+    private final String topic;
     private final Listener listener;
     private final List<OneProducer> producers = new ArrayList<>();
     private final Map<Integer, Long> positions = new HashMap<>();
@@ -76,10 +77,12 @@ final class SimClient extends SimProcess {
             SimMachine machine,
             String name,
             String bootstrap,
-            Function<SimProcess, TransportFactory> transports) {
+            Function<SimProcess, TransportFactory> transports,
+            History history) {
         super(cluster.world(), machine, name);
         this.cluster = cluster;
-        this.history = cluster.history();
+        this.history = history;
+        this.topic = history.topic;
         this.listener = cluster.oracle().clients();
         client = new SteppedClient(
                 bootstrap,
@@ -118,8 +121,12 @@ final class SimClient extends SimProcess {
         sendLater();
     }
 
-    /** Opens an acks ALL producer, an acks LEADER producer and a consumer, without sending. */
+    /** Opens an acks ALL producer, an acks LEADER producer and a consumer, as soon as the topic is known. */
     void open() {
+        if (!knowsTopic()) {
+            run(50_000_000L, this::open);
+            return;
+        }
         addProducer(cluster.nextProducer(), Acks.ALL, true);
         addProducer(cluster.nextProducer(), Acks.LEADER, false);
         startReading();
@@ -153,7 +160,7 @@ final class SimClient extends SimProcess {
 
     private void followTopic() {
         if (!knowsTopic()) {
-            client.follow(TOPIC);
+            client.follow(topic);
             run(200_000_000L, this::followTopic);
         }
     }
@@ -163,7 +170,7 @@ final class SimClient extends SimProcess {
     }
 
     boolean knowsTopic() {
-        return client.partitions(TOPIC) != null;
+        return client.partitions(topic) != null;
     }
 
     /** The number must be unique in the cluster. */
@@ -188,7 +195,7 @@ final class SimClient extends SimProcess {
             config.readFrom(ReadFrom.NEAREST).clientRack(cluster.clientRack);
         }
         Consumer opened = client.consumer(config.build());
-        opened.assign(TOPIC);
+        opened.assign(topic);
         opened.seekToBeginning();
         consumer = opened;
         readLater();
@@ -214,7 +221,7 @@ final class SimClient extends SimProcess {
         if (current == null) {
             return;
         }
-        if (!cluster.oracle().repairs().isSplit) {
+        if (isModelled()) {
             checkView();
         }
         try {
@@ -224,8 +231,17 @@ final class SimClient extends SimProcess {
         } catch (RecordsLostException lost) {
             onLossReported(lost);
         } catch (OffsetOutOfRangeException outOfRange) {
-            throw new SimViolation("I-11", "a consumer is out of range: " + outOfRange.getMessage(), outOfRange);
+            // The leader of a second history may have a shorter log in the same epoch (R17).
+            if (!cluster.oracle().repairs().hasSecondHistory()) {
+                throw new SimViolation("I-11", "a consumer is out of range: " + outOfRange.getMessage(), outOfRange);
+            }
+            seek(outOfRange.partition(), positionOf(outOfRange.partition()));
         } catch (TidemarkException failure) {
+            // The store may lack a new topic until the broker that knows it returns (R41).
+            if (failure.reason() == ErrorCode.UNKNOWN_TOPIC && !topic.equals(TOPIC)) {
+                seek(0, positionOf(0));
+                return;
+            }
             // Bit rot is reported to the consumer until the replica is repaired.
             // An embedded client also shares its broker's links, which a fault can corrupt.
             boolean injected = cluster.oracle().hasRot() || cluster.network().wasCorruptedTowards(machine.host);
@@ -235,9 +251,14 @@ final class SimClient extends SimProcess {
         }
     }
 
+    /** Returns whether the oracle knows the committed records. Otherwise only {@link History#takeLoss} checks them. */
+    private boolean isModelled() {
+        return topic.equals(TOPIC) && !cluster.oracle().repairs().isSplit();
+    }
+
     /** Checks that the client's leader epochs never decrease or exceed the stored ones (C-07). */
     private void checkView() {
-        List<PartitionDescription> known = client.partitions(TOPIC);
+        List<PartitionDescription> known = client.partitions(topic);
         for (PartitionDescription partition : known == null ? List.<PartitionDescription>of() : known) {
             SeenRecord record = cluster.oracle().model(partition.partition()).record;
             Integer before = leaderEpochs.put(partition.partition(), partition.leaderEpoch());
@@ -269,6 +290,11 @@ final class SimClient extends SimProcess {
     }
 
     private void onLossReported(RecordsLostException lost) {
+        history.onLossReported(name, lost.partition(), lost.fromOffset());
+        if (!isModelled()) {
+            seek(lost.partition(), lost.fromOffset());
+            return;
+        }
         if (lost.fromOffset() == positionOf(lost.partition())
                 && cluster.oracle().model(lost.partition()).isSalvaged(lost.fromOffset(), lost.toOffset())) {
             seek(lost.partition(), lost.toOffset());
@@ -284,7 +310,7 @@ final class SimClient extends SimProcess {
 
     private void seek(int partition, long offset) {
         positions.put(partition, offset);
-        consumer().seek(TOPIC, partition, offset);
+        consumer().seek(topic, partition, offset);
     }
 
     private void onRecord(ConsumedRecord record) {
@@ -303,6 +329,14 @@ final class SimClient extends SimProcess {
             throw new SimViolation("I-11", "a record has no value: offset=" + offset);
         }
         long id = History.idOf(value);
+        history.onDelivered(name, id, offset, record.leaderEpoch());
+        if (isModelled()) {
+            checkRead(partition, offset, id);
+        }
+        world.trace().mix(offset * 31 + id);
+    }
+
+    private void checkRead(int partition, long offset, long id) {
         listener.onRead(this, partition, offset, id);
         PartitionModel model = cluster.oracle().model(partition);
         if (model.idAt(offset) == id) {
@@ -314,7 +348,6 @@ final class SimClient extends SimProcess {
                                 + unreportedLosses.get(partition) + ", partition=" + partition);
             }
         }
-        world.trace().mix(offset * 31 + id);
     }
 
     long positionOf(int partition) {
@@ -353,7 +386,7 @@ final class SimClient extends SimProcess {
         byte[] value = History.value(record.id, length);
         try {
             by.producer.send(
-                    TOPIC,
+                    topic,
                     partition,
                     History.key(record.id),
                     value,
@@ -372,8 +405,8 @@ final class SimClient extends SimProcess {
         record.condition = condition;
         pending.add(record);
         ProducerRecord content =
-                new ProducerRecord(TOPIC, History.key(record.id), History.value(record.id, Long.BYTES));
-        var unused = producer.appendIf(TOPIC, partition, condition, List.of(content))
+                new ProducerRecord(topic, History.key(record.id), History.value(record.id, Long.BYTES));
+        var unused = producer.appendIf(topic, partition, condition, List.of(content))
                 .whenComplete((position, failure) ->
                         // An election that loses the winner can restore an attempt of the loser.
                         onOutcome(
@@ -399,7 +432,9 @@ final class SimClient extends SimProcess {
             long offset = position == null ? -1 : position.offset();
             history.end(record, History.Outcome.OK, offset);
             try {
-                listener.onAcknowledged(record);
+                if (isModelled()) {
+                    listener.onAcknowledged(record);
+                }
             } catch (SimViolation violation) {
                 // The client survives exceptions from callbacks, so report the violation separately.
                 cluster.oracle().failLater(violation);

@@ -2,10 +2,12 @@ package io.tidemark.sim;
 
 import io.tidemark.client.NewTopic;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.wire.GroupsTopic;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 
@@ -47,7 +49,7 @@ final class SimCluster implements AutoCloseable {
     /** Wraps the disk of each broker process that starts later. */
     UnaryOperator<FileSystem> diskWrapper = UnaryOperator.identity();
 
-    private final History history = new History();
+    private final History history = new History(SimClient.TOPIC);
     private final Oracle oracle;
     private Runnable stepCheck = () -> {};
     private int producers;
@@ -142,27 +144,34 @@ final class SimCluster implements AutoCloseable {
     void replaceClient(int index) {
         SimClient killed = clients.get(index);
         killed.kill();
-        SimClient next = newClient();
+        SimClient next = newClient(history);
         clients.set(index, next);
         next.start();
         next.work();
     }
 
     SimClient addClient() {
-        SimClient client = newClient();
-        clients.add(client);
+        return addClient(history);
+    }
+
+    /** Starts a client of the history's topic. Only those of the topic under load count as {@link #clients}. */
+    SimClient addClient(History of) {
+        SimClient client = newClient(of);
+        if (of == history) {
+            clients.add(client);
+        }
         client.start();
         return client;
     }
 
-    private SimClient newClient() {
+    private SimClient newClient(History of) {
         StringBuilder bootstrap = new StringBuilder();
         for (SimBroker broker : brokers) {
             bootstrap.append(bootstrap.isEmpty() ? "" : ",").append(broker.address());
         }
         SimMachine machine = new SimMachine("c" + ++clientNumber);
         network.add(machine);
-        return new SimClient(this, machine, machine.host, bootstrap.toString(), network::factory);
+        return new SimClient(this, machine, machine.host, bootstrap.toString(), network::factory, of);
     }
 
     /** Called when a broker crashes in a disk call. */
@@ -242,8 +251,10 @@ final class SimCluster implements AutoCloseable {
         }
     }
 
-    /** Returns whether an election in any partition may have lost records. */
+    /** Returns whether the topic under load, the groups or the transactions may have lost records. */
     boolean hasDeclaredLoss() {
-        return oracle.admin().living().stream().anyMatch(record -> record.lossEpoch() >= 0);
+        return Stream.concat(Stream.of(SimClient.TOPIC, GroupsTopic.NAME), TransactionWorkload.TOPICS.stream())
+                .flatMap(oracle.admin()::statesOf)
+                .anyMatch(record -> record.lossEpoch() >= 0);
     }
 }

@@ -34,6 +34,9 @@ final class SimRun {
     private final List<Fault> faults;
     private final boolean traces;
     private boolean hasEmbeddedClients;
+    /** False if a test or a mutant has chosen the faults. */
+    private boolean hasRollbackRun = true;
+
     private boolean uncleanElection;
     private long crashGapNs = OneCrash.NOT_MEASURED;
     /** Leader changes caused by the final crash check, which do not count towards coverage. */
@@ -59,7 +62,9 @@ final class SimRun {
     /** The plan lists the permitted kinds of faults, separated by spaces; an empty plan permits all. */
     static SimRun of(long seed, String plan, boolean traces) {
         Parameters parameters = Parameters.of(seed);
-        return new SimRun(seed, parameters, FaultPlan.of(seed, plan, parameters, FAULTS_NS), traces);
+        SimRun run = new SimRun(seed, parameters, FaultPlan.of(seed, plan, parameters, FAULTS_NS), traces);
+        run.hasRollbackRun = plan.isEmpty();
+        return run;
     }
 
     boolean hadUncleanElection() {
@@ -77,7 +82,7 @@ final class SimRun {
         SimViolation violation = null;
         try {
             play(cluster, nemesis);
-            if (nemesis.done().contains(Fault.Kind.ROLL_BACK_STORE)) {
+            if (hasRollbackRun && nemesis.done().contains(Fault.Kind.ROLL_BACK_STORE)) {
                 RollbackRun.check(seed, traces);
             }
         } catch (SimViolation found) {

@@ -72,7 +72,7 @@ final class SplitScenarios {
         send(scenario, Acks.ALL, "a", "b", "c");
         scenario.runFor(SECOND_NS / 10);
         cluster.brokers().forEach(SimBroker::kill);
-        cluster.oracle().repairs().isSplit = true;
+        cluster.oracle().repairs().beginSplit();
         RestoreScenarios.restoreRunningCluster(scenario, backup);
         scenario.start(alone);
         send(scenario, secondSide, "x", "y");

@@ -58,8 +58,15 @@ final class TransactionReader extends SimProcess {
         try {
             consumer.poll(Duration.ZERO).forEach(onRecord);
         } catch (TidemarkException failure) {
-            // Corrupt frames and bit rot are reported until they are repaired.
-            if (failure.reason() != ErrorCode.CORRUPT_BATCH) {
+            boolean isBeyondLeader =
+                    failure.reason() == ErrorCode.RECORDS_LOST || failure.reason() == ErrorCode.OFFSET_OUT_OF_RANGE;
+            if (isBeyondLeader && workload.cluster.oracle().repairs().hasSecondHistory()) {
+                // The repair may still keep these records (R17), so the reader asks again.
+                for (TopicPartition each : partitions()) {
+                    consumer.seek(each.topic(), each.partition(), consumer.position(each.topic(), each.partition()));
+                }
+            } else if (failure.reason() != ErrorCode.CORRUPT_BATCH) {
+                // Corrupt frames and bit rot are reported until they are repaired.
                 workload.report(new SimViolation("T-03", name + " failed: " + failure.getMessage(), failure));
             }
         }

@@ -192,9 +192,7 @@ final class TransactionWorkload {
     }
 
     void report(SimViolation violation) {
-        if (!cluster.hasDeclaredLoss()) {
-            cluster.oracle().failLater(violation);
-        }
+        cluster.oracle().repairs().failUnlessLost(violation);
     }
 
     void await(String what, BooleanSupplier condition) {

@@ -182,7 +182,8 @@ final class ClusterWorkTest {
                 "embedded",
                 host.address(),
                 process -> name -> new LocalTransport(
-                        cluster.network().factory(process).open(name), host.machine.host, host.port(), lanes));
+                        cluster.network().factory(process).open(name), host.machine.host, host.port(), lanes),
+                cluster.history());
         client.start();
         return client;
     }

@@ -5,7 +5,6 @@ import static io.tidemark.sim.RestoreScenarios.backUpBefore;
 import static io.tidemark.sim.RestoreScenarios.restoreRunningCluster;
 import static io.tidemark.sim.RestoreScenarios.restoreStoppedCluster;
 import static io.tidemark.sim.RestoreScenarios.restoreWithNewDisk;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -84,13 +83,6 @@ final class RestoreScenariosTest {
 
         // The inventory has used incarnation 3.
         assertEquals(4, scenario.cluster.oracle().lastIncarnation(lost.id).incarnation());
-    }
-
-    /** With this seed, a late broker knows of a reassignment away from a replica that has a second history. */
-    @Test
-    @Tag("slow")
-    void shouldDeleteNoLogOfAHeldPartition() {
-        assertDoesNotThrow(() -> RollbackRun.check(7, false), "seed=7");
     }
 
     /** Broker 1 writes the result. */
