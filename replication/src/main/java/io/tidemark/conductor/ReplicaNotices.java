@@ -23,7 +23,8 @@ final class ReplicaNotices {
 
     static void addTo(Map<String, Long> counters, RoleDriver roles) {
         if (!roles.self().isNone()) {
-            roles.forEachOnline(new ReplicaNotices(roles.self(), counters)::inspect);
+            ReplicaNotices notices = new ReplicaNotices(roles.self(), counters);
+            roles.forEachLog(notices::inspect, notices::inspectFailed);
         }
     }
 
@@ -36,6 +37,13 @@ final class ReplicaNotices {
         Eviction eviction = handle.log().replicaRetention().eviction();
         if (eviction != null && state.isPreferredYielding() && state.yieldedBy().equals(self)) {
             add(Kind.EVICTED, partition, eviction.fromOffset(), eviction.toOffset());
+        }
+    }
+
+    /** The broker replaces such a log by itself if another replica is in sync. */
+    private void inspectFailed(StoredPartition partition) {
+        if (partition.state().unmarkedIsr().stream().allMatch(member -> member.broker() == self.broker())) {
+            add(Kind.FAILED, partition, 0, 0);
         }
     }
 

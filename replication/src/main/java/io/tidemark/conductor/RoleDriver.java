@@ -26,6 +26,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -197,11 +198,13 @@ final class RoleDriver {
         return lanes.caughtUp();
     }
 
-    /** Visits the replicas whose logs are open and have not failed. */
-    void forEachOnline(BiConsumer<StoredPartition, LogHandle> action) {
+    /** Visits the replicas whose logs are in use, and those that are offline because their logs are corrupt. */
+    void forEachLog(BiConsumer<StoredPartition, LogHandle> online, Consumer<StoredPartition> corrupt) {
         slots.forEach((id, slot) -> {
-            if (slot.handle != null && !broken.contains(id)) {
-                action.accept(slot.partition, slot.handle);
+            if (broken.contains(id) && slot.isCorrupt) {
+                corrupt.accept(slot.partition);
+            } else if (!broken.contains(id) && slot.handle != null) {
+                online.accept(slot.partition, slot.handle);
             }
         });
     }

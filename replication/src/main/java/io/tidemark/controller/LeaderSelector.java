@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,10 +133,12 @@ public final class LeaderSelector {
                         + "; start the broker and wait for it to join the ISR"));
     }
 
-    /** A leader of an earlier release does not withdraw the mark when the records are gone. */
+    /** A leader of an earlier release does not withdraw the mark, and such a follower does not list the records. */
     private static boolean wouldYield(PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
-        BrokerRegistration leader = liveBrokers.get(state.leader().broker());
-        return state.isPreferredYielding() && leader != null && leader.schemaVersion() >= CHECKS_PREFERRED_SINCE;
+        return state.isPreferredYielding()
+                && Stream.of(state.leader(), state.yieldedBy())
+                        .map(replica -> liveBrokers.get(replica.broker()))
+                        .allMatch(broker -> broker != null && broker.schemaVersion() >= CHECKS_PREFERRED_SINCE);
     }
 
     private static PartitionDecision keptLeader(String name, PartitionState state) {
@@ -144,7 +147,9 @@ public final class LeaderSelector {
                 PartitionResult.Outcome.KEPT,
                 "the leader stays, because it has older records that the preferred leader has deleted: partition="
                         + name + ", leader=" + state.leader().broker() + ", preferred="
-                        + state.assignment().get(0) + "; wait until they expire, or give them up with"
+                        + state.assignment().get(0)
+                        + "; give all brokers the same data.bytes.max and default retention."
+                        + " Then wait until those records expire, or give them up with"
                         + " 'tidemark topic elect-preferred --delete-older-records'");
     }
 

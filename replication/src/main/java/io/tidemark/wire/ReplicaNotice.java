@@ -16,12 +16,14 @@ public record ReplicaNotice(Kind kind, int broker, String topic, int partition, 
     /** A reply has at most this many notices of each kind. */
     public static final int COUNT_MAX = 500;
 
-    private static final Pattern COUNTER = Pattern.compile("(CORRUPT|EVICTED):([^:]+):(\\d{1,9}):(\\d{1,18})");
+    private static final Pattern COUNTER = Pattern.compile("(CORRUPT|FAILED|EVICTED):([^:]+):(\\d{1,9}):(\\d{1,18})");
 
     /** The names are part of the wire protocol. */
     public enum Kind {
         /** The log stays in use although it is corrupt. The range goes from its start to the end of the corruption. */
         CORRUPT,
+        /** The log is offline because it is corrupt, and the ISR has no other member. The range is empty. */
+        FAILED,
         /** The replica is the preferred leader, and does not lead because it has evicted the range (R36). */
         EVICTED
     }
@@ -37,6 +39,13 @@ public record ReplicaNotice(Kind kind, int broker, String topic, int partition, 
                 notices.add(new ReplicaNotice(kind, broker, fields.group(2), partition, fromOffset, toOffset));
             }
         });
+        return notices;
+    }
+
+    /** Returns the notices of corrupt logs, whether they are in use or not. */
+    public static List<ReplicaNotice> corruptLogs(int broker, Map<String, Long> counters) {
+        List<ReplicaNotice> notices = decode(Kind.FAILED, broker, counters);
+        notices.addAll(decode(Kind.CORRUPT, broker, counters));
         return notices;
     }
 

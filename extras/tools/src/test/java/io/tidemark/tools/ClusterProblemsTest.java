@@ -59,7 +59,8 @@ final class ClusterProblemsTest {
             file.seek(VALUE_BYTES * 5 / 2);
             file.write(1);
         }
-        String problem = "a log is corrupt, and no other replica can replace it: broker=1, partitions=t-0 at offset 2";
+        String problem =
+                "a log is corrupt, and no other replica can replace it: broker=1, partitions=t-0 up to offset 2";
 
         CommandRun check = await("cluster describe --check", run -> run.exitCode() == 1);
         assertTrue(check.out().contains("unhealthy: " + problem), check.describe());
@@ -75,6 +76,37 @@ final class ClusterProblemsTest {
         assertEquals(1, run("cluster describe --check").exitCode());
         succeed("topic delete-records t --partition 0 --before 3");
         succeed("cluster describe --check");
+    }
+
+    @Test
+    void shouldLeadFromAConsumersErrorAndAnUnreadableLogToAHealthyCluster() throws IOException {
+        start(1, config -> config.scrubInterval(Duration.ZERO));
+        fill(List.of(1), 1, 10);
+        try (RandomAccessFile file = new RandomAccessFile(segment(1).toFile(), "rw")) {
+            file.seek(VALUE_BYTES * 5 / 2);
+            file.write(1);
+        }
+        assertTrue(run("consume t").err().contains("'tidemark cluster describe' has the remedy"));
+        assertTrue(run("cluster describe").out().contains("t-0 up to offset 2"));
+
+        brokers.remove(1).close();
+        Files.delete(segment(1));
+        start(1, config -> config);
+        await(
+                "cluster describe --check",
+                run -> run.exitCode() == 1 && run.out().contains("t-0 (not readable)"));
+        await("cluster describe --check --ignore-corruption", run -> run.exitCode() == 0);
+
+        brokers.remove(1).close();
+        CommandRun salvage =
+                CommandRun.of("log", "salvage", segment(1).getParent().toString());
+        assertEquals(0, salvage.exitCode(), salvage.describe());
+        start(1, config -> config);
+        await(
+                "cluster describe --ignore-corruption --check",
+                run -> run.exitCode() == 1 && run.out().contains("elect-unclean"));
+        succeed("topic elect-unclean t --accept-loss");
+        await("cluster describe --check", run -> run.exitCode() == 0);
     }
 
     @ParameterizedTest
@@ -125,8 +157,10 @@ final class ClusterProblemsTest {
         CommandRun deletion = run("topic delete-records t --partition 0 --before 3");
         assertEquals(1, deletion.exitCode(), deletion.describe());
         assertTrue(deletion.err().contains("can return"), deletion.describe());
-        assertTrue(
-                succeed("topic delete-records t --partition 0 --before 2").out().contains("logStartOffset=3"));
+        assertFalse(deletion.err().contains("outcome unknown"), deletion.describe());
+        CommandRun repeated = succeed("topic delete-records t --partition 0 --before 2");
+        assertTrue(repeated.out().contains("logStartOffset=3"), repeated.describe());
+        assertTrue(repeated.err().contains("can return"), repeated.describe());
     }
 
     private void start(int id, UnaryOperator<BrokerConfig.Builder> settings) {

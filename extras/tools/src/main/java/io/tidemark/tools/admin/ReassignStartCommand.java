@@ -4,6 +4,8 @@ import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
+import io.tidemark.client.internal.admin.ClientAdmin;
+import io.tidemark.client.internal.admin.MoveTargets;
 import io.tidemark.metadata.AdminInboxJson;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.text.LogText;
@@ -74,7 +76,9 @@ final class ReassignStartCommand extends ClientCommand implements Callable<Integ
                 out().println("throttle=" + ByteRate.format(throttle)
                         + "; remove it afterwards with 'topic reassign throttle --clear'");
             }
-            ReassignWait wait = waitSeconds > 0 ? new ReassignWait(terminal(), admin) : null;
+            MoveTargets targets = new MoveTargets(
+                    broker -> ((ClientAdmin) admin).describeBroker(broker).counters());
+            ReassignWait wait = waitSeconds > 0 ? new ReassignWait(terminal(), admin, targets) : null;
             List<PartitionOutcome> outcomes = admin.reassign(moves);
             int exitCode = ReassignPrinter.outcomes(terminal(), "reassigning", outcomes);
             if (wait != null && !wait.await(moves, outcomes, waitSeconds)) {

@@ -5,7 +5,6 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.client.internal.admin.MoveTargets;
 import io.tidemark.log.TopicPartition;
@@ -81,11 +80,10 @@ final class ReassignWait {
     }
 
     /** Must be created before the reassignments are requested. */
-    ReassignWait(Terminal terminal, Admin admin) {
+    ReassignWait(Terminal terminal, Admin admin, MoveTargets targets) {
         this.terminal = terminal;
         this.admin = admin;
-        targets = new MoveTargets(
-                broker -> ((ClientAdmin) admin).describeBroker(broker).counters());
+        this.targets = targets;
         for (TopicDescription topic : ClusterReport.allTopics(admin)) {
             for (PartitionDescription partition : topic.partitions()) {
                 epochsBefore.put(new Place(topic.name(), partition.partition()), partition.partitionEpoch());

@@ -28,6 +28,15 @@ final class TopicDeleteRecordsCommand extends ClientCommand implements Runnable 
         try (Client client = cluster.connect()) {
             long start = client.admin().deleteRecords(name, partition, before);
             out().println("deleted records topic=" + name + " partition=" + partition + " logStartOffset=" + start);
+            if (start > 0
+                    && client.admin()
+                            .describeTopic(name)
+                            .partitions()
+                            .get(partition)
+                            .isBelowMinIsr()) {
+                err().println("the partition is below min ISR, so records that were deleted meanwhile can return;"
+                        + " repeat the deletion when the missing brokers are in sync");
+            }
         }
     }
 }

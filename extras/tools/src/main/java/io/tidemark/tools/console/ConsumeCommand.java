@@ -6,10 +6,12 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.RecordHeader;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.tools.cli.ClientCommand;
 import io.tidemark.tools.cli.KafkaOptions;
 import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.Shutdown;
+import io.tidemark.wire.ErrorCode;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.time.Instant;
@@ -31,6 +33,7 @@ import picocli.CommandLine.Option;
         })
 public final class ConsumeCommand extends ClientCommand implements Runnable {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
+    private static final Duration REFETCH_TIMEOUT = Duration.ofSeconds(5);
     private static final String BEGINNING = "beginning";
     private static final String END = "end";
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(10);
@@ -207,11 +210,27 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
         }
     }
 
+    /** Fetches a corrupt batch a second time, which makes the broker check its copy, and replace or report it. */
+    private static List<ConsumedRecord> poll(Consumer consumer) {
+        try {
+            return consumer.poll(POLL_TIMEOUT);
+        } catch (TidemarkException e) {
+            if (e.reason() != ErrorCode.CORRUPT_BATCH) {
+                throw e;
+            }
+            List<ConsumedRecord> records = consumer.poll(REFETCH_TIMEOUT);
+            if (records.isEmpty()) {
+                throw e;
+            }
+            return records;
+        }
+    }
+
     private void printRecords(Consumer consumer, ConsumeProgress progress, Shutdown shutdown) {
         long printed = 0;
         progress.resetIdleTime();
         while (printed < max && !out().checkError() && !shutdown.isRequested()) {
-            List<ConsumedRecord> records = consumer.poll(POLL_TIMEOUT);
+            List<ConsumedRecord> records = poll(consumer);
             int count = (int) Math.min(records.size(), max - printed);
             records.subList(0, count).forEach(record -> print(out(), record));
             printed += count;

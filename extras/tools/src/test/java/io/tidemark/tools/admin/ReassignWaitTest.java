@@ -10,6 +10,7 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.admin.MoveTargets;
 import io.tidemark.tools.system.Terminal;
 import io.tidemark.wire.ErrorCode;
 import java.io.ByteArrayOutputStream;
@@ -56,11 +57,13 @@ class ReassignWaitTest {
                 (proxy, method, args) -> switch (method.getName()) {
                     case "describeTopics" -> List.of(view(5, 1, 1));
                     case "describeTopic" -> views.remove();
-                    case "brokerCounters" -> Map.of();
                     default -> List.of();
                 });
         PrintStream print = new PrintStream(output, true, StandardCharsets.UTF_8);
-        boolean isMoved = new ReassignWait(new Terminal(InputStream.nullInputStream(), print, print, false), admin)
+        boolean isMoved = new ReassignWait(
+                        new Terminal(InputStream.nullInputStream(), print, print, false),
+                        admin,
+                        new MoveTargets(broker -> Map.of()))
                 .await(
                         List.of(new PartitionMove("t", 0, List.of(2))),
                         List.of(new PartitionOutcome("t", 0, ErrorCode.NONE, "")),

@@ -223,7 +223,9 @@ public final class ClientAdmin implements Admin {
             return context.agent()
                     .ask(new DeleteRecordsCall(known, partition, start, beforeOffset, context.metadata(), deadlineNs));
         } catch (TidemarkException failure) {
-            throw failure.reason() == ErrorCode.OFFSET_OUT_OF_RANGE ? failure : failure.withUnknownOutcome();
+            throw failure.reason() == ErrorCode.OFFSET_OUT_OF_RANGE || failure.outcomeUnknown()
+                    ? failure
+                    : failure.withUnknownOutcome();
         }
     }
 

@@ -63,9 +63,12 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
                 if (session != null) {
                     (session > 0 ? connected : disconnected).add(broker.id());
                 }
-                long broken = values.getOrDefault("replicas.broken", 0L);
+                long broken = values.getOrDefault("replicas.broken", 0L)
+                        - ReplicaNotice.decode(ReplicaNotice.Kind.FAILED, broker.id(), values)
+                                .size();
                 if (broken > 0) {
-                    problems.add(error("logs have failed: broker=" + broker.id() + ", replicas=" + broken));
+                    problems.add(error("logs have failed: broker=" + broker.id() + ", replicas=" + broken
+                            + "; its log has the causes"));
                 }
                 if (values.getOrDefault("certificate.expiry.seconds", 0L) < 0) {
                     problems.add(error("a certificate has expired or is not valid yet: broker=" + broker.id()));
@@ -98,7 +101,7 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
     private static List<ReplicaNotice> addNotices(Map<Integer, Map<String, Long>> counters, List<Problem> problems) {
         List<ReplicaNotice> corrupt = new ArrayList<>();
         new TreeMap<>(counters).forEach((broker, values) -> {
-            List<ReplicaNotice> logs = ReplicaNotice.decode(ReplicaNotice.Kind.CORRUPT, broker, values);
+            List<ReplicaNotice> logs = ReplicaNotice.corruptLogs(broker, values);
             if (!logs.isEmpty()) {
                 problems.add(new Problem(Severity.CORRUPTION, corruption(logs)));
                 corrupt.addAll(logs);
@@ -125,44 +128,53 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
         return "a log is corrupt, and no other replica can replace it: broker="
                 + logs.get(0).broker() + ", partitions="
                 + firstOf(logs.stream()
-                        .map(log -> log.name() + " at offset " + (log.toOffset() - 1))
+                        .map(log -> log.name()
+                                + (log.kind() == ReplicaNotice.Kind.FAILED
+                                        ? " (not readable)"
+                                        : " up to offset " + (log.toOffset() - 1)))
                         .toList())
                 + "; start any replica that is down. If none gets in sync, stop this broker, restore the segment or"
-                + " run 'tidemark log salvage DATA_DIR/" + logs.get(0).name() + "', and start it again";
+                + " run 'tidemark log salvage DATA_DIR/" + logs.get(0).name() + "'"
+                + (logs.size() > 1 ? " and the same for the others" : "") + ", and start it again";
     }
 
     private static void addPartitions(ClusterReport report, List<ReplicaNotice> corrupt, List<Problem> problems) {
         report.troubled().forEach((concern, places) -> {
             if (concern != ClusterReport.Concern.REASSIGNING && !places.isEmpty()) {
                 problems.add(new Problem(
-                        concern == ClusterReport.Concern.OFFLINE ? Severity.ERROR : severityOfLag(places, corrupt),
+                        severityOf(places, corrupt),
                         "partitions need attention: " + concern.text() + "=" + places.size()));
             }
         });
+        List<ClusterReport.Place> offline = report.troubled().getOrDefault(ClusterReport.Concern.OFFLINE, List.of());
+        // An offline partition has its own reason, and a lower min ISR would not help it.
         List<ClusterReport.Place> below =
-                report.troubled().getOrDefault(ClusterReport.Concern.BELOW_MIN_ISR, List.of());
+                report.troubled().getOrDefault(ClusterReport.Concern.BELOW_MIN_ISR, List.of()).stream()
+                        .filter(place -> !report.cluster().isOffline(place.partition()))
+                        .toList();
         if (!below.isEmpty()) {
             List<String> topics =
                     below.stream().map(ClusterReport.Place::topic).distinct().toList();
             problems.add(new Problem(
-                    severityOfLag(below, corrupt),
+                    severityOf(below, corrupt),
                     "topics reject writes with acks ALL: " + firstOf(topics)
                             + "; start the missing brokers, or lower min.isr"));
         }
         // Without any registration, each reason would advise to start brokers, also those that have just replied.
         if (!report.shares().isEmpty()) {
-            offlineLines(report.troubled().getOrDefault(ClusterReport.Concern.OFFLINE, List.of()))
-                    .forEach(line -> problems.add(error(line)));
+            Severity severity = severityOf(offline, corrupt);
+            offlineLines(offline).forEach(line -> problems.add(new Problem(severity, line)));
         }
     }
 
-    /** No follower can copy past a corrupt batch of its leader. */
-    private static Severity severityOfLag(List<ClusterReport.Place> places, List<ReplicaNotice> corrupt) {
+    /** A corrupt only copy keeps followers from catching up, and a failed one also keeps its partition offline. */
+    private static Severity severityOf(List<ClusterReport.Place> places, List<ReplicaNotice> corrupt) {
         boolean isExplained = places.stream()
                 .allMatch(place -> corrupt.stream()
                         .anyMatch(log -> log.topic().equals(place.topic())
                                 && log.partition() == place.partition().partition()
-                                && log.broker() == place.partition().leader()));
+                                && (log.kind() == ReplicaNotice.Kind.FAILED
+                                        || log.broker() == place.partition().leader())));
         return isExplained ? Severity.CORRUPTION : Severity.ERROR;
     }
 

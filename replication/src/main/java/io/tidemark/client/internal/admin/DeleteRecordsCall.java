@@ -89,7 +89,8 @@ public final class DeleteRecordsCall extends Call<Long> {
                         + " leader: topic=" + topic.name() + ", partition=" + partition + ", logStartOffset="
                         + logStartOffset + ", isr=" + state.isr() + ", minIsr=" + state.minIsr()
                         + "; start the missing brokers, and repeat the deletion when they are in sync",
-                null));
+                null,
+                true));
     }
 
     private @Nullable PartitionDescription state() {

@@ -398,7 +398,16 @@ final class MoveRun {
                 .filter(outcome -> outcome.code() == ErrorCode.NO_CHANGE)
                 .map(outcome -> new TopicPartition(outcome.topic(), outcome.partition()))
                 .collect(Collectors.toSet());
-        return unchanged.containsAll(away);
+        if (!unchanged.containsAll(away)) {
+            return false;
+        }
+        outcomes.stream()
+                .filter(outcome -> away.get(0).equals(new TopicPartition(outcome.topic(), outcome.partition())))
+                .forEach(first -> LOG.warn(
+                        "some leaderships were not moved: partitions={}; for example, {}",
+                        away.size(),
+                        first.message()));
+        return true;
     }
 
     private static boolean mayElectPreferred(PartitionDescription partition, ClusterLayout layout) {

@@ -129,7 +129,7 @@ public final class MoveTargets {
 
     private boolean findCorrupt(int leader, Map<String, Long> values, Map<TopicPartition, Integer> leadersByPartition) {
         final int before = corrupt.size();
-        for (ReplicaNotice notice : ReplicaNotice.decode(ReplicaNotice.Kind.CORRUPT, leader, values)) {
+        for (ReplicaNotice notice : ReplicaNotice.corruptLogs(leader, values)) {
             final TopicPartition name = new TopicPartition(notice.topic(), notice.partition());
             if (leadersByPartition.getOrDefault(name, -1) == leader) {
                 corrupt.put(name, "a partition cannot be copied, because " + ClusterHealth.corruption(List.of(notice)));

@@ -227,7 +227,9 @@ final class ChunkReader {
             throw new TidemarkException(
                     ErrorCode.CORRUPT_BATCH,
                     "corrupt batch received: topic=" + source.topic() + ", partition=" + source.partition()
-                            + ", position=" + source.position() + ", cause=" + e.getMessage(),
+                            + ", position=" + source.position() + ", cause=" + e.getMessage()
+                            + "; the next poll fetches it again, and the broker then checks its copy. If that is"
+                            + " corrupt, 'tidemark cluster describe' has the remedy",
                     e);
         } finally {
             if (inPlace) {

@@ -64,7 +64,7 @@ class MoveTargetsTest {
         pass(100);
         assertEquals(Map.of(), targets.givenUp());
         assertEquals(COPYING.keySet(), targets.corrupt().keySet());
-        assertTrue(targets.corrupt().toString().contains("broker=1, partitions=t-0 at offset 7"));
+        assertTrue(targets.corrupt().toString().contains("broker=1, partitions=t-0 up to offset 7"));
     }
 
     @Test
