@@ -1,5 +1,6 @@
 package io.tidemark.log.checkpoint;
 
+import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
@@ -17,10 +18,19 @@ public final class RecoveredMarker {
         return "version=1\nbootId=" + bootId + "\nmountId=" + mountId + "\n";
     }
 
-    public static void write(FileSystem fileSystem, Path directory, String bootId, String mountId) throws IOException {
-        if (!bootId.isEmpty() && !mountId.isEmpty()) {
-            final String text = SmallFile.sealed(content(bootId, mountId));
+    /** Leaves out a marker that is not required if the disk is full. The next kill then counts as a power failure. */
+    public static void write(FileSystem fileSystem, Path directory, String bootId, String mountId, boolean isRequired)
+            throws IOException {
+        if (bootId.isEmpty() || mountId.isEmpty()) {
+            return;
+        }
+        final String text = SmallFile.sealed(content(bootId, mountId));
+        try {
             SmallFile.overwrite(fileSystem, LogFile.RECOVERED.in(directory), text);
+        } catch (final NoSpaceException e) {
+            if (isRequired) {
+                throw e;
+            }
         }
     }
 

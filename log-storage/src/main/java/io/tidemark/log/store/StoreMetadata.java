@@ -528,17 +528,10 @@ public final class StoreMetadata {
                 : LastStop.MACHINE_ENDED;
     }
 
-    /** A log must open on a full disk. Without the marker, the next kill counts as a power failure. */
     void markRecovered(Path logDir, LogEvidence evidence) throws IOException {
         if (hasMachineEnded || evidence.lastStop() == LastStop.MACHINE_ENDED) {
-            try {
-                RecoveredMarker.write(fileSystem, logDir, bootId, mountId);
-            } catch (final NoSpaceException e) {
-                if (evidence.isImported()) {
-                    // The marker also shows that the import is over.
-                    throw e;
-                }
-            }
+            // The marker also shows that an import is over.
+            RecoveredMarker.write(fileSystem, logDir, bootId, mountId, evidence.isImported());
         }
     }
 

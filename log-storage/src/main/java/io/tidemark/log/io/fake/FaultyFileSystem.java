@@ -13,10 +13,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -70,19 +68,17 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
     private final WindowsRules windows;
     private final PowerImage image;
     private final PendingFaults faults = new PendingFaults();
-    private final List<String> trace = new ArrayList<>();
+    private final CallHistory<Call> history = new CallHistory<>();
     private final List<Path> failedFiles = new ArrayList<>();
     private final OptionalLong seed;
     private final SplittableRandom random;
     private @Nullable LongSupplier clockMs;
     private volatile Predicate<Path> evicted = path -> false;
     private long usableBytes = 1L << 40;
-    private boolean isTracing;
     private boolean isFull;
     private boolean isSparing;
     private int partBytesMax = Integer.MAX_VALUE;
     private String bootId = "boot-1";
-    private final Map<Call, Long> callsByKind = new EnumMap<>(Call.class);
     private long writtenBytes;
     private long readBytes;
     private long rangeForces;
@@ -184,7 +180,7 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
     }
 
     public synchronized long calls(Call call) {
-        return callsByKind.getOrDefault(call, 0L);
+        return history.count(call);
     }
 
     /** Returns how many successful calls of the kind {@link Call#FORCE} flushed only a range. */
@@ -243,11 +239,11 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
 
     /** Starts recording calls, for failure messages. */
     public synchronized void startTrace() {
-        isTracing = true;
+        history.startTrace();
     }
 
     public synchronized List<String> trace() {
-        return List.copyOf(trace);
+        return history.trace();
     }
 
     /** Writes the worst outcome of a power failure: every file and directory as of its last successful fsync. */
@@ -282,13 +278,10 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
         if (isSparing) {
             return;
         }
-        callsByKind.merge(call, 1L, Long::sum);
         if (!READ_ONLY_CALLS.contains(call)) {
             calls++;
         }
-        if (isTracing) {
-            trace.add(calls + " " + call + " " + path.getFileName());
-        }
+        history.add(calls, call, path);
         if (calls >= crashAt) {
             throw new CrashedException();
         }
