@@ -74,10 +74,11 @@ final class LogRules {
 
     void synchronize(PartitionModel model, Mirror mirror, ReplicaView view) {
         long truncations = LogProbe.truncations(view.log());
-        if (mirror.log != view.log() || truncations != mirror.truncations) {
+        boolean isReopened = mirror.log != view.log();
+        if (isReopened || truncations != mirror.truncations) {
             mirror.stored.forget();
         }
-        if (mirror.log != view.log()) {
+        if (isReopened) {
             reopen(model, mirror, view);
         } else if (view.logEndOffset() < mirror.end()
                 || view.logStartOffset() < mirror.start
@@ -85,6 +86,10 @@ final class LogRules {
             truncate(model, mirror, view);
         }
         retain(model, mirror, view);
+        if (!isReopened && view.log().isFailed() && truncations != mirror.truncations) {
+            // A truncation has failed after it cut the files, so the log still reports its old end.
+            return;
+        }
         mirror.truncations = truncations;
         mirror.flushed = view.log().flushedOffset();
         append(model, mirror, view);
