@@ -10,9 +10,16 @@ import java.util.List;
  * still counts the changes that the repair knew of. Pure.
  */
 public final class TopicRevisions {
-    /** The settings that decide which records retention deletes. */
+    /** The settings that decide which records retention and compaction delete. Those of a group must fit together. */
+    public static final List<List<String>> RETENTION_GROUPS = List.of(
+            List.of(TopicConfig.RETENTION_MS),
+            List.of(TopicConfig.RETENTION_BYTES),
+            List.of(TopicConfig.CLEANUP_POLICY),
+            List.of(TopicConfig.DELETE_RETENTION_MS),
+            List.of(TopicConfig.MIN_COMPACTION_LAG_MS, TopicConfig.MAX_COMPACTION_LAG_MS));
+
     public static final List<String> RETENTION =
-            List.of(TopicConfig.RETENTION_MS, TopicConfig.RETENTION_BYTES, TopicConfig.CLEANUP_POLICY);
+            RETENTION_GROUPS.stream().flatMap(List::stream).toList();
 
     /** A single margin would look like the repair itself. */
     private static final int STEP = 2 * REBUILD_EPOCH_MARGIN;

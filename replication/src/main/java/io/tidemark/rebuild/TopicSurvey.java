@@ -13,6 +13,7 @@ import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.move.MoveFailure;
 import io.tidemark.partition.Durability;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -142,17 +143,23 @@ final class TopicSurvey {
 
     /** Returns the settings of retention in which a copy is newer, and that nobody has set since the repair. */
     private List<String> newerRetention(TopicState copy, TopicState current, @Nullable TopicState repaired) {
-        if (isWaiting) {
-            return TopicRevisions.lead(copy, current) > 0 ? TopicRevisions.RETENTION : List.of();
+        List<String> newer = new ArrayList<>();
+        if (repaired != null) {
+            Map<String, String> before = repaired.config().asSet();
+            Map<String, String> now = current.config().asSet();
+            TopicRevisions.RETENTION_GROUPS.stream()
+                    .filter(group -> group.stream().allMatch(key -> Objects.equals(before.get(key), now.get(key))))
+                    .forEach(newer::addAll);
+        } else if (isWaiting && TopicRevisions.lead(copy, current) > 0) {
+            newer.addAll(TopicRevisions.RETENTION);
         }
-        if (repaired == null) {
-            return List.of();
+        // A stale permission for unclean elections would lose records too.
+        if (!newer.isEmpty()
+                && !Boolean.parseBoolean(copy.config().asSet().get(TopicConfig.UNCLEAN_ELECTION))
+                && (repaired == null || repaired.config().asSet().containsKey(TopicConfig.UNCLEAN_ELECTION))) {
+            newer.add(TopicConfig.UNCLEAN_ELECTION);
         }
-        Map<String, String> before = repaired.config().asSet();
-        Map<String, String> now = current.config().asSet();
-        return TopicRevisions.RETENTION.stream()
-                .filter(setting -> Objects.equals(before.get(setting), now.get(setting)))
-                .toList();
+        return newer;
     }
 
     /** A broker that has missed a rebuild can also return in the next one, instead of amending it. */
@@ -205,7 +212,8 @@ final class TopicSurvey {
                     + ", minIsr=" + topic.minIsr() + ", durability=" + topic.durability()
                     + stored.map(old -> ", settingsInStore=" + old.config().toMap())
                             .orElse("")
-                    + "; correct the settings with 'tidemark topic alter', unless a broker with its logs returns");
+                    + "; correct the settings with 'tidemark topic alter', unless a broker with its logs returns."
+                    + " If you set any retention, none of that broker's applies");
         }
         return topic;
     }

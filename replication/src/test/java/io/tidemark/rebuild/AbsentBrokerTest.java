@@ -86,6 +86,8 @@ class AbsentBrokerTest {
         "ONLY_ON_THE_ABSENT_BROKER, 3, retention.ms, 10",
         "ONLY_ON_THE_ABSENT_BROKER, 3, retention.ms, ''",
         "ONLY_ON_THE_ABSENT_BROKER, 2, cleanup.policy, compact",
+        "ONLY_ON_THE_ABSENT_BROKER, 1, min.compaction.lag.ms, 9000",
+        "HELD, 1, delete.retention.ms, 9000",
         "HELD, 0, retention.ms, 9000",
         "HELD, 1, retention.bytes, 9000",
         "RESUMED, 0, retention.ms, 9000",
@@ -127,6 +129,29 @@ class AbsentBrokerTest {
         bringBack(layout.topic, layout.state);
 
         assertEquals(Map.of(RETENTION_MS, "9000", SEGMENT_MS, "1"), settings());
+    }
+
+    @Test
+    void shouldMergeEachSettingThatAReporterKnew() {
+        Layout layout = Layout.HELD;
+        repair(layout.topic, layout.state);
+        alter(RETENTION_BYTES, "5000");
+
+        bringBack(changed(changed(layout.topic, RETENTION_MS, "9000"), RETENTION_BYTES, "1"), layout.state);
+
+        assertEquals(Map.of(RETENTION_MS, "9000", RETENTION_BYTES, "5000"), settings());
+    }
+
+    @Test
+    void shouldWithdrawAStalePermissionForUncleanElections() {
+        Layout layout = Layout.ONLY_ON_THE_ABSENT_BROKER;
+        TopicState stale = changed(layout.topic, TopicConfig.UNCLEAN_ELECTION, "true");
+        repair(stale, layout.state);
+        alter(SEGMENT_MS, "1");
+
+        bringBack(changed(stale, TopicConfig.UNCLEAN_ELECTION, "false"), layout.state);
+
+        assertEquals("false", settings().get(TopicConfig.UNCLEAN_ELECTION));
     }
 
     @Test

@@ -134,7 +134,8 @@ final class BalanceAdmin {
             if (!outcome.isMet() && outcome.code() != ErrorCode.UNKNOWN_TOPIC) {
                 throw new TidemarkException(
                         outcome.code(),
-                        "the drain is cancelled, but a reassignment continues: " + outcome.message(),
+                        "the drain is cancelled, but a reassignment continues: " + outcome.message()
+                                + "; to cancel it later, run 'tidemark topic reassign cancel " + outcome.topic() + "'",
                         null,
                         true);
             }
