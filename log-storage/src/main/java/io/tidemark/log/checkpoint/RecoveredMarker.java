@@ -1,7 +1,7 @@
 package io.tidemark.log.checkpoint;
 
-import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;

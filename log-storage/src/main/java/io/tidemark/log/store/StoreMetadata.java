@@ -161,8 +161,10 @@ public final class StoreMetadata {
         final Set<String> movedAside = directories.movedAside();
         for (final TopicPartition partition : isKilled ? offsets.checkpointed() : offsets.withRecords(!isBrokers())) {
             final Path logDir = directories.directoryOf(partition);
-            final boolean isThere =
-                    fileSystem.isDirectory(logDir) || movedAside.contains(LogDirectories.movedName(partition));
+            final boolean isThere = fileSystem.isDirectory(logDir)
+                    || movedAside.contains(LogDirectories.movedName(partition))
+                    // Release 0.7 kept some longer names whole.
+                    || movedAside.contains(partition.toString());
             if (!isThere || hasNoTopicId(logDir)) {
                 lost.add(partition);
             }

@@ -46,7 +46,7 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
                 && !Files.exists(entry.resolveSibling(name.replaceFirst("\\..*", ".log")))) {
             String what = (file == LogFile.SUMMARY ? "summary" : "index")
                     + " without a segment (if its .log file was lost, so were records)";
-            if (hasKnownEnds) {
+            if (hasKnownEnds || Files.exists(entry.resolveSibling(name.replaceFirst("\\..*", ".log.deleted")))) {
                 checkLeftOver(entry, what);
             } else {
                 report(entry, what, "verify the whole data directory, which records the log's first and last offset");
