@@ -123,7 +123,8 @@ final class SegmentWalk {
         long position = 0;
         Frame batch = search.at(0);
         while (position < size && expected < place.nextBase()) {
-            if (batch == null && endsAtHole(position)) {
+            // A batch can look intact although its base offset was in an unwritten sector.
+            if (endsAtHole(position)) {
                 return;
             }
             final boolean mayBeTorn = place.isLast() && expected >= place.flushedOffset();
@@ -171,7 +172,7 @@ final class SegmentWalk {
         }
         final Frame intact =
                 position == size ? null : search.after(position, search.dataEnd(position), expected, place.nextBase());
-        hasEndedAtHole = hasUnwrittenSector(position, intact == null ? size : intact.position())
+        hasEndedAtHole = hasUnwrittenSector(position, intact == null ? size : Math.max(position + 1, intact.position()))
                 || (intact == null && isCutOff(position));
         if (hasEndedAtHole && position < size) {
             tornAt = position;

@@ -48,7 +48,11 @@ public final class ImageVerifier implements PowerFailures.Inspector {
                 assertEquals(List.of(), findings, image::toString);
                 // The salvage of a replica also needs the records below its high watermark.
                 if (!Files.exists(LogFile.HIGH_WATERMARKS.in(copy))) {
-                    assertEquals(List.of(), Log.verify(copy).problems(), image::toString);
+                    // It needs the topic id too, which is durable only after the replica's first flush.
+                    List<String> problems = Log.verify(copy).problems().stream()
+                            .filter(problem -> !problem.startsWith("the topic id "))
+                            .toList();
+                    assertEquals(List.of(), problems, image::toString);
                 }
             }
         } finally {
