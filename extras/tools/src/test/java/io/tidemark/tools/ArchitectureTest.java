@@ -18,6 +18,7 @@ import io.tidemark.log.io.internal.LockFile;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.store.StoreVerdict;
+import io.tidemark.wire.ErrorCode;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.util.Random;
@@ -40,7 +41,7 @@ final class ArchitectureTest {
             .resideInAPackage(VERIFY)
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.jspecify..", VERIFY)
-                    .or(belongToAnyOf(LockFile.class, LogFile.class, StoreVerdict.class)));
+                    .or(belongToAnyOf(ErrorCode.class, LockFile.class, LogFile.class, StoreVerdict.class)));
 
     @ArchTest
     static final ArchRule SYSTEM_USES_ONLY_THE_JDK = classes()

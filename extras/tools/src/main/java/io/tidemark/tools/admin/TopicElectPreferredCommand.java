@@ -9,10 +9,10 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.client.internal.admin.ClusterReport;
+import io.tidemark.client.internal.admin.OlderRecords;
 import io.tidemark.tools.cli.ClientCommand;
 import io.tidemark.tools.system.Machine;
 import io.tidemark.wire.ErrorCode;
-import io.tidemark.wire.ReplicaNotice;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -66,10 +66,10 @@ final class TopicElectPreferredCommand extends ClientCommand implements Callable
     private Set<String> deleteOlderRecords(ClientAdmin admin) {
         Set<String> tried = new HashSet<>();
         Set<String> deleted = new HashSet<>();
-        for (List<ReplicaNotice> round = listOlderRecords(admin, tried);
+        for (List<OlderRecords> round = listOlderRecords(admin, tried);
                 !round.isEmpty();
                 round = listOlderRecords(admin, tried)) {
-            for (ReplicaNotice older : round) {
+            for (OlderRecords older : round) {
                 tried.add(older.name());
                 try {
                     long start = admin.deleteRecords(older.topic(), older.partition(), older.toOffset());
@@ -84,19 +84,19 @@ final class TopicElectPreferredCommand extends ClientCommand implements Callable
         return deleted;
     }
 
-    private List<ReplicaNotice> listOlderRecords(ClientAdmin admin, Set<String> except) {
-        List<ReplicaNotice> all = new ArrayList<>();
+    private List<OlderRecords> listOlderRecords(ClientAdmin admin, Set<String> except) {
+        List<OlderRecords> all = new ArrayList<>();
         for (BrokerDescription broker : admin.describeCluster().brokers()) {
             try {
                 Map<String, Long> counters = admin.describeBroker(broker.id()).counters();
-                all.addAll(ReplicaNotice.decode(ReplicaNotice.Kind.EVICTED, broker.id(), counters));
+                all.addAll(OlderRecords.of(broker.id(), counters));
             } catch (TidemarkException e) {
                 err().println(e.getMessage());
             }
         }
         all.removeIf(older -> except.contains(older.name()) || !(topics.isEmpty() || topics.contains(older.topic())));
         all.forEach(older -> out().println("older records " + place(older) + " fromOffset=" + older.fromOffset()
-                + " toOffset=" + older.toOffset() + " preferred=" + older.broker()));
+                + " toOffset=" + older.toOffset() + " preferred=" + older.preferred()));
         return all;
     }
 
@@ -145,7 +145,7 @@ final class TopicElectPreferredCommand extends ClientCommand implements Callable
         return outcome.topic() + "-" + outcome.partition();
     }
 
-    private static String place(ReplicaNotice notice) {
-        return "topic=" + notice.topic() + " partition=" + notice.partition();
+    private static String place(OlderRecords older) {
+        return "topic=" + older.topic() + " partition=" + older.partition();
     }
 }
