@@ -41,7 +41,7 @@ final class ArchitectureTest {
             .resideInAPackage(VERIFY)
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.jspecify..", VERIFY)
-                    .or(belongToAnyOf(ErrorCode.class, LockFile.class, LogFile.class, StoreVerdict.class)));
+                    .or(belongToAnyOf(LockFile.class, LogFile.class, StoreVerdict.class)));
 
     @ArchTest
     static final ArchRule SYSTEM_USES_ONLY_THE_JDK = classes()
@@ -63,7 +63,8 @@ final class ArchitectureTest {
                             "io.tidemark.transport..",
                             "io.tidemark.wire..",
                             "io.netty..")
-                    .and(not(belongToAnyOf(LockFile.class, Buffers.class, LogFile.class, StoreVerdict.class))));
+                    .and(not(belongToAnyOf(
+                            ErrorCode.class, LockFile.class, Buffers.class, LogFile.class, StoreVerdict.class))));
 
     @ArchTest
     static final ArchRule ONLY_SYSTEM_USES_CLOCKS_AND_THREADS = noClasses()
