@@ -77,7 +77,7 @@ public interface Consumer extends AutoCloseable {
      * Subscribes without a listener; see {@link #subscribe(Collection, ConsumerRebalanceListener)}.
      */
     default void subscribe(Collection<String> topics) {
-        subscribe(topics, new ConsumerRebalanceListener() {});
+        subscribe(topics, new IncrementalRebalanceListener() {});
     }
 
     /**
@@ -86,7 +86,8 @@ public interface Consumer extends AutoCloseable {
      * their beginning, whatever the {@link OffsetReset}.
      *
      * @param topics the topic names; empty means {@link #unsubscribe()}
-     * @param listener is told when the assignment changes
+     * @param listener is told when the assignment changes; unless it is an {@link IncrementalRebalanceListener}, each
+     *     rebalance pauses the whole group
      * @throws IllegalStateException if there is no group id, or partitions were assigned with {@code assign}
      */
     default void subscribe(Collection<String> topics, ConsumerRebalanceListener listener) {

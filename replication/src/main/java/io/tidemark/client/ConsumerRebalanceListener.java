@@ -4,7 +4,8 @@ import io.tidemark.log.TopicPartition;
 import java.util.Collection;
 
 /**
- * Observes the assignment of a group member. A rebalance revokes all partitions and then assigns the new set.
+ * Observes the assignment of a group member. A rebalance revokes all partitions and then assigns the new set. All
+ * members of the group then wait for each other; an {@link IncrementalRebalanceListener} avoids that.
  *
  * <p>The methods run inside {@code poll}, {@code unsubscribe} or {@code close}, on the caller's thread, and may use the
  * consumer, except to poll. That call rethrows their exceptions; the assignment changes nevertheless.

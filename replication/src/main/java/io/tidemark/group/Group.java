@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The membership of one group, following Kafka's classic rebalance protocol. While a member uses the consumer
- * protocol, the group stays stable here, and an {@link IncrementalRebalance} assigns.
+ * protocol, or the {@link IncrementalPolicy} allows it, the group stays stable here and an {@link IncrementalRebalance}
+ * assigns.
  *
  * <p>A generation is stored when it gets its assignments or loses a member. A failover during a rebalance can
  * therefore return to the previous generation, which is safe because no member has an assignment from the later one.
@@ -40,12 +41,12 @@ final class Group {
     private static final long WRITE_BURST_MS = 256;
 
     /** What the groups of a coordinator share. */
-    record Context(GroupLog log, long initialDelayMs, Function<String, TopicShape> shapes) {}
+    record Context(GroupLog log, long initialDelayMs, Function<String, TopicShape> shapes, IncrementalPolicy policy) {}
 
     private enum State {
         EMPTY("Empty"),
         /** Waiting for every member to join. */
-        PREPARING("PreparingRebalance"),
+        PREPARING(GroupReply.Summary.PREPARING),
         /** Waiting for the leader's assignments. */
         COMPLETING(GroupReply.Summary.COMPLETING),
         STABLE(GroupReply.Summary.STABLE);
@@ -79,6 +80,8 @@ final class Group {
     /** When {@link #watchPartitions} is due, which is never while the leader is the process that assigned. */
     private long watchAtMs = Long.MAX_VALUE;
 
+    private long reviewAtMs = Long.MIN_VALUE;
+
     private int storedGeneration;
     private long writeAtMs = Long.MIN_VALUE;
     /** Whether the stored generation may have a member that was removed. */
@@ -94,7 +97,7 @@ final class Group {
     void restore(GroupRecords.Generation stored) {
         IncrementalRebalance restored = null;
         if (stored.isIncremental()) {
-            restored = new IncrementalRebalance(this, context.shapes);
+            restored = new IncrementalRebalance(this, context);
             restored.restore(stored.members(), ByteBuffer.wrap(stored.shares()));
         }
         incremental = restored;
@@ -118,6 +121,8 @@ final class Group {
             incremental.step(nowMs);
         } else if (members.values().removeIf(member -> nowMs >= member.deadlineMs())) {
             prepareRebalance(nowMs);
+        } else {
+            becomeIncrementalIfAllowed(nowMs);
         }
     }
 
@@ -155,7 +160,7 @@ final class Group {
             removeIf(member -> member == replaced, nowMs);
             return rebalancing();
         }
-        IncrementalRebalance next = new IncrementalRebalance(this, context.shapes);
+        IncrementalRebalance next = new IncrementalRebalance(this, context);
         try {
             next.adopt(protocol, generation);
         } catch (IllegalArgumentException malformed) {
@@ -168,10 +173,26 @@ final class Group {
         return null;
     }
 
+    /** The members notice nothing, and the stored generation stays valid until a member or a partition changes. */
+    private boolean becomeIncrementalIfAllowed(long nowMs) {
+        if (state != State.STABLE || context.policy.obstacle(this) != null || becomeIncremental(null, nowMs) != null) {
+            return false;
+        }
+        Objects.requireNonNull(incremental).step(nowMs);
+        return true;
+    }
+
     /** Starts a rebalance, so that the group gets a leader. An empty group is still listed as incremental. */
     void becomeClassic(long nowMs) {
         incremental = null;
         enter(hasMembers() ? State.PREPARING : State.EMPTY, nowMs);
+        if (hasMembers()) {
+            completeJoinsIfReady(nowMs);
+        }
+    }
+
+    boolean isIncremental() {
+        return incremental != null;
     }
 
     int generation() {
@@ -280,12 +301,22 @@ final class Group {
         }
     }
 
+    /** Follows the topics, the brokers and the memory after a valid heartbeat. Returns whether the group has changed. */
+    boolean afterHeartbeat(Membership sender, long nowMs) {
+        boolean hasChanged = incremental != null && incremental.confirm(members.get(sender.memberId()), nowMs);
+        if (nowMs >= reviewAtMs) {
+            reviewAtMs = nowMs + WATCH_INTERVAL_MS;
+            hasChanged |= incremental == null ? becomeIncrementalIfAllowed(nowMs) : incremental.watch(nowMs);
+        }
+        return hasChanged || watchPartitions(sender, nowMs);
+    }
+
     /**
      * Starts a rebalance if partitions were added to a subscribed topic, and returns whether it did. That is the
      * leader's task, but a restarted leader does not know the metadata on which the assignments were based. The watch
      * ends with the generation, so an assignor that omits partitions causes only one rebalance.
      */
-    boolean watchPartitions(Membership sender, long nowMs) {
+    private boolean watchPartitions(Membership sender, long nowMs) {
         if (nowMs < watchAtMs || !sender.memberId().equals(leaderId()) || !hasConsumers() || incremental != null) {
             return false;
         }
@@ -342,7 +373,7 @@ final class Group {
     }
 
     void sync(GroupRequest.Sync sync, Consumer<GroupReply> reply, long nowMs) {
-        GroupReply checked = renewIfCurrent(sync.member(), List.of(), nowMs);
+        GroupReply checked = renewIfCurrent(sync.member(), null, nowMs);
         Member member = members.get(sync.member().memberId());
         if (checked.code() != ErrorCode.NONE || member == null) {
             reply.accept(checked);
@@ -371,6 +402,7 @@ final class Group {
         if (stored.code() == ErrorCode.NONE) {
             enter(State.STABLE, nowMs);
             members.values().forEach(member -> member.complete(synced(member), nowMs));
+            becomeIncrementalIfAllowed(nowMs);
         } else {
             // The others keep waiting while the leader retries.
             members.values().forEach(member -> member.assignment = Member.NO_BYTES);
@@ -379,7 +411,7 @@ final class Group {
     }
 
     GroupReply heartbeat(Membership sender, long nowMs) {
-        GroupReply checked = renewIfCurrent(sender, List.of(), nowMs);
+        GroupReply checked = renewIfCurrent(sender, null, nowMs);
         Member member = members.get(sender.memberId());
         if (checked.code() != ErrorCode.NONE || member == null) {
             return checked;
@@ -460,6 +492,9 @@ final class Group {
         }
         if (members.isEmpty()) {
             members = new LinkedHashMap<>();
+            if (incremental != null && incremental.isOptional()) {
+                incremental = null;
+            }
         }
         if (incremental != null) {
             incremental.onRemoved(removed, nowMs);
@@ -490,7 +525,8 @@ final class Group {
         return Math.min(deadlineMs, offeredIds.deadlineMs());
     }
 
-    private GroupReply renewIfCurrent(Membership sender, List<GroupOffset> wanted, long nowMs) {
+    /** The offsets are null unless the request is a commit. */
+    private GroupReply renewIfCurrent(Membership sender, @Nullable List<GroupOffset> wanted, long nowMs) {
         Member member = find(sender.memberId(), sender.instanceId());
         GroupReply rejection = checkIdentity(member, sender.memberId());
         if (rejection != null || member == null) {
@@ -598,14 +634,24 @@ final class Group {
 
     /** Returns what the partitions of an incremental group would add to {@link #membersBytes} after a request. */
     long ownershipGrowth(GroupRequest.Join sent, boolean isClassic) {
-        if (incremental != null) {
+        if (incremental != null && !incremental.isOptional()) {
             return incremental.growthBytes(Subscriptions.topicsOf(sent));
-        } else if (isClassic) {
-            return 0;
         }
-        Set<String> topics = Subscriptions.topicsOf(sent);
-        members.values().forEach(member -> topics.addAll(Subscriptions.topicsOf(member.join)));
-        return new Ownership(context.shapes).growthBytes(topics);
+        // Without room, a group of classic members gets a leader instead of a rejection.
+        return isClassic ? 0 : growthWith(Subscriptions.topicsOf(sent));
+    }
+
+    /** Returns what {@link #membersBytes} is once the coordinator has assigned all subscribed partitions. */
+    long incrementalBytes() {
+        return membersBytes() + growthWith(Set.of());
+    }
+
+    private long growthWith(Set<String> added) {
+        Set<String> topics = Subscriptions.topicsOfAll(members.values());
+        topics.addAll(added);
+        return incremental != null
+                ? incremental.growthBytes(topics)
+                : GroupLimits.sharesBytes(members.size()) + new Ownership(context.shapes).growthBytes(topics);
     }
 
     long protocolTypeBytes() {
@@ -619,13 +665,21 @@ final class Group {
     }
 
     GroupReply describe() {
-        GroupReply reply = incremental == null
-                ? replyWith(members.values())
-                : GroupReply.OK.withGroups(List.of(summary()), incremental.describeMembers());
+        GroupReply reply = incremental == null ? describeClassic(protocol) : incremental.describe();
         return reply.withOffsets(offsets.all());
     }
 
-    private String leaderId() {
+    GroupReply describeClassic(String assignor) {
+        String obstacle = hasConsumers() ? context.policy.obstacle(this) : null;
+        return GroupReply.of(ErrorCode.NONE, Objects.requireNonNullElse(obstacle, ""))
+                .withGroups(
+                        List.of(summary()),
+                        members.values().stream()
+                                .map(member -> member.describe(assignor))
+                                .toList());
+    }
+
+    String leaderId() {
         return members.isEmpty() ? "" : members.keySet().iterator().next();
     }
 

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -56,6 +57,7 @@ public final class GroupCoordinator {
     private final GroupLog log;
     private final GroupEvents events;
     private final Group.Context context;
+    private final BooleanSupplier hasOlderBrokers;
     private final GroupRoom room;
     private final PendingOffsets pending;
     private long memberIds;
@@ -67,18 +69,21 @@ public final class GroupCoordinator {
     private long rejectionsAtCleanup;
     private long floodRejectionsAtCleanup;
 
-    /** The function looks a topic up by its name. */
+    /** The function looks a topic up by its name. Older brokers would not assign for a group of classic members. */
     public GroupCoordinator(
             int leaderEpoch,
             GroupSettings settings,
             GroupLog log,
             GroupEvents events,
-            Function<String, TopicShape> shapes) {
+            Function<String, TopicShape> shapes,
+            BooleanSupplier hasOlderBrokers) {
+        this.hasOlderBrokers = hasOlderBrokers;
         this.leaderEpoch = leaderEpoch;
         this.settings = settings;
         this.log = log;
         this.events = events;
-        context = new Group.Context(log, settings.initialDelayMs(), shapes);
+        context = new Group.Context(
+                log, settings.initialDelayMs(), shapes, new IncrementalPolicy(settings.memory(), hasOlderBrokers));
         room = new GroupRoom(settings.memory(), events);
         pending = new PendingOffsets(settings.memory());
         rejectionsAtCleanup = settings.memory().otherRejections();
@@ -150,7 +155,8 @@ public final class GroupCoordinator {
 
     /** Returns an empty coordinator for the same epoch, which does not repeat the member ids of this one. */
     public GroupCoordinator successor() {
-        GroupCoordinator next = new GroupCoordinator(leaderEpoch, settings, log, events, context.shapes());
+        GroupCoordinator next =
+                new GroupCoordinator(leaderEpoch, settings, log, events, context.shapes(), hasOlderBrokers);
         next.memberIds = memberIds;
         return next;
     }
@@ -219,7 +225,7 @@ public final class GroupCoordinator {
 
     private GroupReply heartbeat(Group group, GroupRequest.Membership sender, long nowMs) {
         GroupReply reply = group.heartbeat(sender, nowMs);
-        if (reply.code() == ErrorCode.NONE && group.watchPartitions(sender, nowMs)) {
+        if (reply.code() == ErrorCode.NONE && group.afterHeartbeat(sender, nowMs)) {
             onChanged(group);
             return group.heartbeat(sender, nowMs);
         }

@@ -15,29 +15,40 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rebalances of a group while it has a member of Kafka's consumer protocol (KIP-848). The coordinator assigns, and
- * each member has an epoch of its own. Classic members take part through their joins.
+ * The rebalances of a group in which the coordinator assigns, as in Kafka's consumer protocol (KIP-848). Each member has
+ * an epoch of its own. Classic members take part through their joins.
  *
  * <p>A request that may change an assignment waits for the next {@link #step}, which serves all such requests with one
  * record. The step runs at once unless the group has written much lately.
  */
 final class IncrementalRebalance {
+    private enum Mode {
+        /** A member uses the consumer protocol, or the classic members catch up after the last such member has left. */
+        REQUIRED,
+        /** All members are classic, and the policy has no obstacle. */
+        ALLOWED,
+        /** The policy has an obstacle. The joins wait for each other, and then form a classic generation. */
+        ENDING
+    }
+
     private final Group group;
+    private final IncrementalPolicy policy;
     private final Ownership ownership;
     private final Map<Member, Share> shares = new LinkedHashMap<>();
 
+    private Mode mode = Mode.REQUIRED;
     private boolean areTargetsStale = true;
     private boolean isUnstored;
     private long sharedBytes;
     private long stepAtMs = Long.MAX_VALUE;
 
-    IncrementalRebalance(Group group, Function<String, TopicShape> shapes) {
+    IncrementalRebalance(Group group, Group.Context context) {
         this.group = group;
-        ownership = new Ownership(shapes);
+        policy = context.policy();
+        ownership = new Ownership(context.shapes());
     }
 
     /**
@@ -108,8 +119,7 @@ final class IncrementalRebalance {
         share.isUnstored |= previous == null || member.joinBytes() > previous.joinBytes();
         // Kafka's classic consumer fails on an assignment without bytes.
         member.assign(ConsumerProtocol.decodeAssignment(share.member.assignment));
-        boolean catchesUp = !classicProtocol.isEmpty() && share.member.epoch < group.generation();
-        member.epoch = catchesUp ? group.generation() : group.nextGeneration();
+        member.epoch = classicProtocol.isEmpty() ? group.nextGeneration() : classicEpoch(previous, member);
         group.put(previous, member, nowMs);
         shares.put(member, share);
         share.onJoined(member, classicProtocol);
@@ -117,6 +127,16 @@ final class IncrementalRebalance {
         ownership.report(share, ConsumerProtocol.decodeOwned(member.subscription(classicProtocol)), true);
         member.await(reply, nowMs);
         onMembersChanged(nowMs);
+    }
+
+    /** Shares the group's generation where that still fences the member's earlier requests. */
+    private int classicEpoch(@Nullable Member previous, Member member) {
+        if (previous == null) {
+            // As in a classic group, a new member raises the generation, and the restart of a static one does not.
+            return isOptional() ? group.nextGeneration() : group.generation();
+        }
+        boolean isRestart = isOptional() && !previous.id.equals(member.id);
+        return isRestart || previous.epoch < group.generation() ? group.generation() : group.nextGeneration();
     }
 
     private void heartbeat(Share share, Reconcile request, Consumer<GroupReply> reply, long nowMs) {
@@ -190,12 +210,52 @@ final class IncrementalRebalance {
         return reply.withGroups(reply.groups(), List.of(member.describe(share.classicProtocol)));
     }
 
+    /**
+     * Takes a classic member's heartbeat with its current epoch in place of its sync, which may have gone to the previous
+     * coordinator. Returns whether that was needed.
+     */
+    boolean confirm(@Nullable Member member, long nowMs) {
+        Share share = shareOf(member);
+        if (share.isInformed || share.status != Share.Status.WAITING || !share.isClassic()) {
+            return false;
+        }
+        share.isInformed = true;
+        scheduleStep(nowMs);
+        return true;
+    }
+
+    /** Looks for the changes that no classic member reports, and returns whether there are any. */
+    boolean watch(long nowMs) {
+        if (mode != Mode.ALLOWED || (!ownership.haveTopicsChanged() && nextMode() == mode)) {
+            return false;
+        }
+        areTargetsStale = true;
+        scheduleStep(nowMs);
+        return true;
+    }
+
+    /** Returns whether the group is incremental only because of the {@link IncrementalPolicy}. */
+    boolean isOptional() {
+        return mode != Mode.REQUIRED;
+    }
+
+    private boolean areAllClassic() {
+        return shares.values().stream().allMatch(Share::isClassic);
+    }
+
+    private Mode nextMode() {
+        if (areAllClassic() && (isOptional() || shares.keySet().stream().anyMatch(Member::allowsIncremental))) {
+            return policy.obstacle(group) == null ? Mode.ALLOWED : Mode.ENDING;
+        }
+        return Mode.REQUIRED;
+    }
+
     /** Returns whether a classic member must join again, which is its only way to get or give up partitions. */
     boolean mustJoin(Member member, int epoch) {
         Share share = shareOf(member);
         return epoch != member.epoch
                 || share.status == Share.Status.DUE
-                || (!isReadyForClassic(share) && shares.values().stream().allMatch(Share::isClassic));
+                || (!isOptional() && !isReadyForClassic(share) && areAllClassic());
     }
 
     /** A classic group has one generation. Some assignors ignore what a member with an older one owns. */
@@ -204,11 +264,17 @@ final class IncrementalRebalance {
     }
 
     /** An earlier epoch is valid for the partitions that the member has had ever since. */
-    GroupReply checkEpoch(Member member, int epoch, List<GroupOffset> offsets) {
+    GroupReply checkEpoch(Member member, int epoch, @Nullable List<GroupOffset> offsets) {
         Share share = shareOf(member);
-        boolean isValid = epoch == member.epoch
-                || (epoch < member.epoch && offsets.stream().allMatch(at -> ownership.isOwnedSince(share, at, epoch)));
+        boolean isValid =
+                epoch == member.epoch || (epoch < member.epoch && (offsets == null || hasKept(share, offsets, epoch)));
         return isValid && !share.isAway ? GroupReply.OK : wrongEpoch(share, epoch);
+    }
+
+    /** A native consumer that has lost all its partitions commits no offsets, and its transaction must still fail. */
+    private boolean hasKept(Share share, List<GroupOffset> offsets, int epoch) {
+        return !(offsets.isEmpty() && share.isClassic())
+                && offsets.stream().allMatch(at -> ownership.isOwnedSince(share, at, epoch));
     }
 
     private GroupReply wrongEpoch(Share share, int epoch) {
@@ -246,6 +312,11 @@ final class IncrementalRebalance {
     /** Moves the members towards their targets, stores the result, and then replies to those that wait. */
     void step(long nowMs) {
         stepAtMs = Long.MAX_VALUE;
+        mode = nextMode();
+        if (mode == Mode.ENDING) {
+            awaitAllJoins(nowMs);
+            return;
+        }
         if (areTargetsStale) {
             ownership.chooseTargets(shares.values());
             areTargetsStale = false;
@@ -255,6 +326,9 @@ final class IncrementalRebalance {
             // A classic member learns an epoch only from its join, which has raised it.
             if (changed.add(share) && !share.isClassic()) {
                 share.member.epoch = group.nextGeneration();
+            } else if (isOptional() && share.member.isWaiting()) {
+                // The join may have waited, and a partition's next owner must have a higher generation.
+                share.member.epoch = group.generation();
             }
         });
         updateAssignments(changed);
@@ -265,15 +339,36 @@ final class IncrementalRebalance {
         if (stored.code() == ErrorCode.GROUP_MAX_SIZE_REACHED && rejectUnstored(stored, nowMs)) {
             return;
         }
+        replyToWaiting(stored, nowMs);
+        if (!isOptional() && shares.values().stream().allMatch(this::isReadyForClassic)) {
+            group.becomeClassic(nowMs);
+        }
+    }
+
+    private void replyToWaiting(GroupReply stored, long nowMs) {
+        Set<Share> owners = ownership.partitionsBy(slot -> slot.owner).keySet();
         shares.forEach((member, share) -> {
             share.isUnstored &= isUnstored;
-            if (member.isWaiting()) {
+            // With an empty assignment, the member would learn of its first partitions only at a later heartbeat.
+            boolean awaitsFirst = isOptional() && share.status == Share.Status.WAITING && !owners.contains(share);
+            if (member.isWaiting() && (isUnstored || !awaitsFirst)) {
                 member.complete(isUnstored ? stored : assignmentOf(share), nowMs);
             }
         });
-        if (shares.values().stream().allMatch(this::isReadyForClassic)) {
+    }
+
+    /** The members see one classic rebalance. Each can commit with its own epoch until it joins. */
+    private void awaitAllJoins(long nowMs) {
+        // Spares the next coordinator the wait for a removed member. No reply depends on it.
+        isUnstored = isUnstored && group.storePaced(group.toRecord(0), nowMs).code() != ErrorCode.NONE;
+        if (shares.keySet().stream().allMatch(Member::isWaiting)) {
             group.becomeClassic(nowMs);
+            return;
         }
+        shares.forEach((member, share) -> {
+            share.status = Share.Status.DUE;
+            share.setAwaited(!member.isWaiting(), nowMs);
+        });
     }
 
     private void updateAssignments(Set<Share> changed) {
@@ -298,28 +393,40 @@ final class IncrementalRebalance {
     /** The reply names no leader, so that a classic member does not assign. */
     private GroupReply assignmentOf(Share share) {
         Member member = share.member;
-        GroupReply.Summary summary = summary(share.status == Share.Status.SETTLED, member.epoch, share.classicProtocol);
+        GroupReply.Summary summary =
+                summary(share.status == Share.Status.SETTLED, member.epoch, share.classicProtocol, "");
         return GroupReply.OK
                 .withMemberId(member.id)
                 .withGroups(
                         List.of(summary), share.isClassic() ? List.of() : List.of(member.describe(Reconcile.PATTERN)));
     }
 
+    /** Names a leader unless the group needs the consumer protocol, so that Kafka's tools show a classic group. */
     GroupReply.Summary summary() {
         boolean isSettled = shares.values().stream().allMatch(share -> share.status == Share.Status.SETTLED);
-        return summary(isSettled && !areTargetsStale, group.generation(), Targets.electAssignor(shares.values()));
+        return summary(
+                isSettled && !areTargetsStale,
+                group.generation(),
+                Targets.electAssignor(shares.values()),
+                isOptional() ? group.leaderId() : "");
     }
 
-    private GroupReply.Summary summary(boolean isSettled, int epoch, String protocol) {
-        String state = isSettled ? GroupReply.Summary.STABLE : GroupReply.Summary.COMPLETING;
-        return new GroupReply.Summary(group.id, state, epoch, ConsumerProtocol.TYPE, protocol, "");
+    private GroupReply.Summary summary(boolean isSettled, int epoch, String protocol, String leaderId) {
+        String unsettled = isOptional() ? GroupReply.Summary.PREPARING : GroupReply.Summary.COMPLETING;
+        String state = isSettled ? GroupReply.Summary.STABLE : unsettled;
+        return new GroupReply.Summary(group.id, state, epoch, ConsumerProtocol.TYPE, protocol, leaderId);
     }
 
-    List<GroupReply.Member> describeMembers() {
+    GroupReply describe() {
+        if (mode == Mode.ENDING) {
+            return group.describeClassic(Reconcile.RANGE);
+        }
         Map<Share, List<TopicPartition>> targets = ownership.partitionsBy(slot -> slot.target);
-        return shares.values().stream()
+        List<GroupReply.Member> members = group.members().stream()
+                .map(this::shareOf)
                 .map(share -> share.describe(targets.getOrDefault(share, List.of())))
                 .toList();
+        return GroupReply.OK.withGroups(List.of(summary()), members).withMemberDetails();
     }
 
     List<Member> classicMembers() {

@@ -113,6 +113,11 @@ final class Member {
         return NO_BYTES;
     }
 
+    /** Returns whether this is a classic member that lets the coordinator assign. */
+    boolean allowsIncremental() {
+        return ConsumerProtocol.allowsIncremental(subscription(GroupRequest.Reconcile.RANGE));
+    }
+
     boolean hasProtocols(List<GroupRequest.Entry> others) {
         return protocolNames()
                         .equals(others.stream().map(GroupRequest.Entry::name).toList())

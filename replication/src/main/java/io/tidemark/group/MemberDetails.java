@@ -2,6 +2,7 @@ package io.tidemark.group;
 
 import io.tidemark.log.TopicPartition;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
@@ -25,6 +26,11 @@ public record MemberDetails(
                 .put(start)
                 .put(rest)
                 .array();
+    }
+
+    /** Returns only the subscription at the start, because a strict client rejects further bytes. */
+    public static byte[] withoutDetails(byte[] encoded) {
+        return Arrays.copyOf(encoded, ConsumerProtocol.afterUserData(encoded).position());
     }
 
     public static MemberDetails decode(byte[] subscription) {

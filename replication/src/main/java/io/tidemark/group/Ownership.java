@@ -155,9 +155,8 @@ final class Ownership {
         Set<Share> revoking =
                 partitionsBy(slot -> slot.isRevoked ? slot.owner : null).keySet();
         for (Share share : shares) {
-            boolean isAwaited = revoking.contains(share) || (share.isClassic() && share.status == Share.Status.DUE);
-            share.deadlineMs =
-                    isAwaited ? Math.min(share.deadlineMs, nowMs + share.member.rebalanceTimeoutMs()) : Long.MAX_VALUE;
+            share.setAwaited(
+                    revoking.contains(share) || (share.isClassic() && share.status == Share.Status.DUE), nowMs);
         }
     }
 

@@ -85,6 +85,11 @@ final class Share {
         return !classicProtocol.isEmpty();
     }
 
+    /** Starts, continues or ends the member's rebalance timeout. */
+    void setAwaited(boolean isAwaited, long nowMs) {
+        deadlineMs = isAwaited ? Math.min(deadlineMs, nowMs + member.rebalanceTimeoutMs()) : Long.MAX_VALUE;
+    }
+
     void raise(Status least) {
         if (least.compareTo(status) > 0) {
             status = least;

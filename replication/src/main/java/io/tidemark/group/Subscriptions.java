@@ -32,6 +32,15 @@ final class Subscriptions {
         return topics;
     }
 
+    /** Most members have the same list, which is decoded once. */
+    static Set<String> topicsOfAll(Collection<Member> members) {
+        Set<byte[]> lists = new TreeSet<>(Arrays::compare);
+        members.forEach(member -> topicLists(member.join).forEach(entry -> lists.add(entry.content())));
+        Set<String> topics = new TreeSet<>();
+        lists.forEach(list -> topics.addAll(ConsumerProtocol.decodeSubscription(list)));
+        return topics;
+    }
+
     static List<GroupRequest.Entry> topicLists(GroupRequest.Join join) {
         return join.protocols().stream()
                 .filter(entry -> !GroupRequest.Reconcile.TEXTS.contains(entry.name()))

@@ -23,6 +23,7 @@ public record GroupReply(
     /** Starts the message of a rejection for lack of memory, which shares its code with other limits. */
     public static final String FULL = "the coordinator is full";
 
+    private static final String MEMBER_DETAILS = ":details";
     private static final int ELEMENT_BYTES = 64;
 
     /** A lane of a broker. */
@@ -33,11 +34,12 @@ public record GroupReply(
     /** A group. Its state is Empty, PreparingRebalance, CompletingRebalance or Stable. */
     public record Summary(
             String group, String state, int generation, String protocolType, String protocol, String leaderId) {
+        public static final String PREPARING = "PreparingRebalance";
         public static final String COMPLETING = "CompletingRebalance";
         public static final String STABLE = "Stable";
 
-        /** Returns whether the coordinator assigns, or did so last. The protocol is then its assignor. */
-        public boolean isIncremental() {
+        /** Returns whether a listed or described group uses Kafka's consumer protocol, or did so last. */
+        public boolean usesConsumerProtocol() {
             return leaderId.isEmpty() && !protocol.isEmpty();
         }
     }
@@ -86,6 +88,17 @@ public record GroupReply(
     /** Returns where a list of transactional ids continues, or -1 at its end. */
     public long nextPage() {
         return memberId.isEmpty() ? -1 : Long.parseLong(memberId);
+    }
+
+    /** Sets {@link #hasMemberDetails}, which is sent in place of a member id. */
+    public GroupReply withMemberDetails() {
+        return withMemberId(MEMBER_DETAILS);
+    }
+
+    /** Returns whether the coordinator assigns in a described group. The subscriptions then have the members' targets. */
+    public boolean hasMemberDetails() {
+        // Release 0.7 sends no mark.
+        return memberId.equals(MEMBER_DETAILS) || group().usesConsumerProtocol();
     }
 
     /** Returns the transaction of a successful Init, Verify or DescribeTransaction. */

@@ -63,7 +63,10 @@ public sealed interface GroupRequest
             int rebalanceTimeoutMs,
             String protocolType,
             List<Entry> protocols)
-            implements GroupRequest {}
+            implements GroupRequest {
+        /** From this version on, a coordinator also assigns for a group that has only classic members. */
+        public static final int INCREMENTAL_SINCE_VERSION = 6;
+    }
 
     /** Waits for {@link GroupReply#assignment()}. Only the leader sends assignments. */
     record Sync(String group, Membership member, List<Entry> assignments) implements GroupRequest {}
@@ -129,7 +132,10 @@ public sealed interface GroupRequest
         }
     }
 
-    /** Reads the group, its members and its offsets, or fails with GROUP_ID_NOT_FOUND. */
+    /**
+     * Reads the group, its members and its offsets, or fails with GROUP_ID_NOT_FOUND. The message of a success can say
+     * why the coordinator does not assign.
+     */
     record Describe(String group) implements GroupRequest {}
 
     /** Lists the groups in one partition of the groups topic. */

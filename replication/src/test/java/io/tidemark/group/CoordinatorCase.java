@@ -43,6 +43,7 @@ abstract class CoordinatorCase {
     final Map<String, Integer> partitionCounts = new HashMap<>();
     GroupSettings settings = new GroupSettings(Long.MAX_VALUE, 8 << 20);
     int topicIdHash;
+    boolean hasOlderBrokers;
     boolean appendsFail;
     int recordBytesMax = Integer.MAX_VALUE;
     boolean topicExists = true;
@@ -66,7 +67,8 @@ abstract class CoordinatorCase {
                     return new GroupLog.Result(entries.size(), GroupReply.OK);
                 },
                 events,
-                topic -> new TopicShape(topicIdHash, partitionCounts.getOrDefault(topic, 0)));
+                topic -> new TopicShape(topicIdHash, partitionCounts.getOrDefault(topic, 0)),
+                () -> hasOlderBrokers);
         log.forEach(entry -> assertTrue(next.replay(entry)));
         next.start(nowMs);
         return next;

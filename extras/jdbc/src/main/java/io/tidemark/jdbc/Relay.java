@@ -4,7 +4,7 @@ import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
-import io.tidemark.client.ConsumerRebalanceListener;
+import io.tidemark.client.IncrementalRebalanceListener;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.ProducerConfig;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * leaves the group, so that an instance without that problem takes over. Owned by its thread, except for
  * {@link #status}, {@link #hasSeenRows} and {@link #stop}.
  */
-final class Relay implements ConsumerRebalanceListener {
+final class Relay implements IncrementalRebalanceListener {
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
     private static final Duration POLL = Duration.ofSeconds(1);
     private static final Duration STALL = Duration.ofSeconds(15);

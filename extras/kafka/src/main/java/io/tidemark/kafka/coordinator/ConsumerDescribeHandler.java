@@ -62,7 +62,7 @@ public final class ConsumerDescribeHandler implements ApiHandler<ConsumerGroupDe
             return failed(KafkaErrors.ofGroup(reply.code()), reply.message());
         }
         GroupReply.Summary group = reply.group();
-        if (!group.isIncremental()) {
+        if (!group.usesConsumerProtocol()) {
             return failed(Errors.GROUP_ID_NOT_FOUND, "the group uses the classic protocol: group=" + group.group());
         }
         call.retain(DECODED_BYTES_FACTOR * reply.withOffsets(List.of()).estimatedBytes());

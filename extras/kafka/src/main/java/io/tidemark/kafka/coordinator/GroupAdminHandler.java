@@ -1,5 +1,6 @@
 package io.tidemark.kafka.coordinator;
 
+import io.tidemark.group.MemberDetails;
 import io.tidemark.kafka.call.ItemSteps;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.call.KafkaOperations;
@@ -67,13 +68,13 @@ public final class GroupAdminHandler {
                                 .setGroupId(group.group())
                                 .setProtocolType(group.protocolType())
                                 .setGroupState(stateOf(group))
-                                .setGroupType(group.isIncremental() ? "consumer" : "classic"))
+                                .setGroupType(group.usesConsumerProtocol() ? "consumer" : "classic"))
                         .filter(group -> states.test(group.groupState()) && types.test(group.groupType()))
                         .toList());
     }
 
     static String stateOf(GroupReply.Summary group) {
-        return group.isIncremental() && group.state().equals(GroupReply.Summary.COMPLETING)
+        return group.usesConsumerProtocol() && group.state().equals(GroupReply.Summary.COMPLETING)
                 ? "Reconciling"
                 : group.state();
     }
@@ -113,7 +114,10 @@ public final class GroupAdminHandler {
                             .setMemberId(member.memberId())
                             .setGroupInstanceId(GroupRouter.instanceId(member))
                             .setClientId(member.clientId())
-                            .setMemberMetadata(member.subscription())
+                            .setMemberMetadata(
+                                    reply.hasMemberDetails()
+                                            ? MemberDetails.withoutDetails(member.subscription())
+                                            : member.subscription())
                             .setMemberAssignment(member.assignment()));
         }
         return described;

@@ -4,6 +4,7 @@ import io.tidemark.client.CommitFailedException;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ConsumerRebalanceListener;
 import io.tidemark.client.GroupPositions;
+import io.tidemark.client.IncrementalRebalanceListener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
@@ -145,9 +146,10 @@ final class ConsumerGroup {
     private void joinAgain() {
         final int number = ++join;
         final Set<String> subscribed = topics;
+        final boolean isIncremental = listener instanceof IncrementalRebalanceListener;
         // The listener may have unsubscribed.
         if (!subscribed.isEmpty()) {
-            context.agent().execute(() -> member.join(number, subscribed));
+            context.agent().execute(() -> member.join(number, subscribed, isIncremental));
         }
         mustJoin = false;
     }

@@ -86,6 +86,7 @@ final class GroupMember {
     private Set<String> topics = Set.of();
     private String memberId = "";
     private int generation = -1;
+    private boolean allowsIncremental;
     private boolean mustCheckCoverage;
     private boolean isInStep;
     private boolean hasReportedDenial;
@@ -132,8 +133,9 @@ final class GroupMember {
         polledAtNs = timeNs;
     }
 
-    void join(int number, Set<String> subscribed) {
+    void join(int number, Set<String> subscribed, boolean isIncremental) {
         join = number;
+        allowsIncremental = isIncremental;
         hasReportedDenial &= subscribed.equals(topics);
         topics = subscribed;
         warnAtNs = Deadlines.after(nowNs, WARN_NS);
@@ -237,7 +239,7 @@ final class GroupMember {
     }
 
     private void sendJoin() {
-        final byte[] subscription = watched.subscription();
+        final byte[] subscription = watched.subscription(allowsIncremental);
         state = State.JOINING;
         call = requests.start(
                 new GroupRequest.Join(
@@ -358,7 +360,7 @@ final class GroupMember {
             onSynced(reply);
         } else if (mustCheckCoverage && !reply.members().isEmpty()) {
             mustCheckCoverage = false;
-            if (!coversAllPartitions(reply.members())) {
+            if (!reply.hasMemberDetails() && !coversAllPartitions(reply.members())) {
                 watched.forceRebalance();
                 revoke();
             }
@@ -407,6 +409,10 @@ final class GroupMember {
             return;
         }
         if (partitions.stream().allMatch(name -> watched.readable().contains(name.topic()))) {
+            if (reply.group().leaderId().isEmpty()) {
+                // The coordinator may not know of a deletion yet. If the topic is new instead, the member joins again.
+                partitions.removeIf(name -> watched.wasMissing(name.topic()));
+            }
             state = State.STABLE;
             heartbeatAtNs = Deadlines.after(nowNs, heartbeatNs);
             starts.onAssigned(membership(), partitions, nowNs);

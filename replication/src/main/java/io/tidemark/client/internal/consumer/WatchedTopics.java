@@ -71,8 +71,11 @@ final class WatchedTopics {
     }
 
     /** With a hash of the metadata in the subscription, any member that sees new partitions causes a rebalance. */
-    byte[] subscription() {
-        return ConsumerProtocol.encodeSubscription(readable, remember() + forcedRebalances);
+    byte[] subscription(boolean allowsIncremental) {
+        final int hash = remember() + forcedRebalances;
+        return allowsIncremental
+                ? ConsumerProtocol.encodeIncrementalSubscription(readable, hash)
+                : ConsumerProtocol.encodeSubscription(readable, hash);
     }
 
     /** Makes the next subscription differ from the last. */
@@ -100,6 +103,11 @@ final class WatchedTopics {
         return remembered.hashCode();
     }
 
+    /** Returns whether the baseline lacks the topic. */
+    boolean wasMissing(String topic) {
+        return !remembered.containsKey(topic);
+    }
+
     /** Also keeps the metadata fresh, and warns about missing topics. */
     boolean hasChanged(long nowNs) {
         if (topics.size() == remembered.size() + denied.size()) {
@@ -124,7 +132,7 @@ final class WatchedTopics {
                     "subscribed topics do not exist: group={}, topics={}; they are read once they are created",
                     LogText.escape(group),
                     topics.stream()
-                            .filter(topic -> !remembered.containsKey(topic) && !denied.contains(topic))
+                            .filter(topic -> wasMissing(topic) && !denied.contains(topic))
                             .map(LogText::escape)
                             .toList());
         }

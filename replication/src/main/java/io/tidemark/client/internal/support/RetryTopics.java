@@ -2,7 +2,7 @@ package io.tidemark.client.internal.support;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.client.ConsumerRebalanceListener;
+import io.tidemark.client.IncrementalRebalanceListener;
 import java.util.UUID;
 
 /** The names of the topics in which failed records wait. Stored records depend on them, so they must not change. */
@@ -13,7 +13,7 @@ public final class RetryTopics {
     private static final int READABLE_LENGTH_MAX = 190;
 
     /** The rebalance listener of a listener's own consumer. No other consumer treats a retry topic specially. */
-    public interface Watcher extends ConsumerRebalanceListener {
+    public interface Watcher extends IncrementalRebalanceListener {
         /** Returns the topic that is read from its beginning, whatever the reset policy is. */
         String retryTopic();
 

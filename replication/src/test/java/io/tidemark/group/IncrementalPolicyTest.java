@@ -1,0 +1,410 @@
+package io.tidemark.group;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.log.TopicPartition;
+import io.tidemark.watchdog.TestSeed;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.GroupRequest.Entry;
+import io.tidemark.wire.GroupRequest.Membership;
+import io.tidemark.wire.GroupRequest.Reconcile;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Groups that have only classic members, and for which the coordinator assigns while the policy allows it. */
+class IncrementalPolicyTest extends CoordinatorCase {
+    private final List<Peer> peers = new ArrayList<>();
+    private final Map<TopicPartition, Integer> generations = new HashMap<>();
+
+    @BeforeEach
+    void createTopic() {
+        partitionCounts.put("t", 12);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldWaitForABusyMemberOnlyWithItsOwnPartitions(boolean hasFailover) {
+        Peer busy = start("a", "b", "c");
+        if (hasFailover) {
+            coordinator = load();
+        }
+        busy.isBusy = true;
+        Peer added = new Peer("d", true);
+        assertShares("[[0, 1, 2, 3], [4, 5], [6, 7, 8], [9, 10, 11]]");
+        assertEquals("PreparingRebalance", describe().group().state());
+        added.leave();
+        peers.get(1).leave();
+        assertShares("[[0, 1, 2, 3], [6, 7, 8, 9, 10, 11]]");
+        ok(busy.commit());
+        busy.isBusy = false;
+        assertShares("[[0, 1, 2, 3, 4, 5], [6, 7, 8, 9, 10, 11]]");
+        assertEquals("Stable", describe().group().state());
+    }
+
+    @Test
+    void shouldAnswerANewMemberWithItsFirstPartitions() {
+        Peer busy = start("a");
+        busy.isBusy = true;
+        Peer added = new Peer("b", true);
+        run();
+        assertEquals(0, added.assignments);
+        busy.isBusy = false;
+        run();
+        assertEquals(1, added.assignments);
+        assertEquals(6, added.owned.size());
+    }
+
+    @Test
+    void shouldRemoveAMemberThatStaysBusyBeyondItsRebalanceTimeout() {
+        Peer busy = start("a");
+        Peer added = new Peer("b", true);
+        added.step();
+        peers.remove(busy);
+        for (int i = 0; i < 3; i++) {
+            expect(ErrorCode.REBALANCE_IN_PROGRESS, heartbeat(busy.member));
+            advance(REBALANCE_MS / 3);
+        }
+        run();
+        assertEquals(12, added.owned.size());
+    }
+
+    @Test
+    void shouldNotDisturbTheOwnerForAStandbyOrItsRestart() {
+        partitionCounts.put("t", 1);
+        Peer owner = start("a", "b");
+        int generation = describe().group().generation();
+        peers.remove(1);
+        Peer restarted = start("b");
+        assertEquals(1, restarted.assignments);
+        assertEquals(generation, describe().group().generation());
+        restarted.leave();
+        run();
+        assertEquals(1, owner.assignments);
+    }
+
+    @Test
+    void shouldGiveAMemberWithPlainCallbacksOneClassicRebalance() {
+        Peer busy = start("a", "b", "c");
+        busy.isBusy = true;
+        Peer plain = new Peer("d", false);
+        assertShares("[[0, 1, 2, 3], [], [], []]");
+        coordinator = load();
+        peers.forEach(Peer::loseReply);
+        run();
+        ok(busy.commit());
+        busy.isBusy = false;
+        assertShares("[[0, 1, 2], [3, 4, 5], [6, 7, 8], [9, 10, 11]]");
+        assertEquals(1, plain.assignments);
+        assertClassic("member " + plain.member.memberId() + " has a plain");
+        plain.leave();
+        run();
+        assertTrue(describe().hasMemberDetails());
+    }
+
+    @Test
+    void shouldStoreALeaveThatCompletesTheJoins() {
+        Peer last = start("a");
+        Peer plain = new Peer("b", false);
+        plain.step();
+        last.leave();
+        coordinator = load();
+        run();
+        assertEquals(12, plain.owned.size());
+    }
+
+    @Test
+    void shouldFollowTheReleasesOfTheBrokers() {
+        hasOlderBrokers = true;
+        Peer a = start("a", "b");
+        assertClassic("earlier release");
+        int assignments = a.assignments;
+        hasOlderBrokers = false;
+        run();
+        assertTrue(describe().hasMemberDetails());
+        assertEquals(assignments, a.assignments);
+        hasOlderBrokers = true;
+        run();
+        assertClassic("earlier release");
+        assertEquals(assignments + 1, a.assignments);
+    }
+
+    @Test
+    void shouldAssignPartitionsThatNoMemberHasNoticed() {
+        partitionCounts.put("t", 2);
+        start("a", "b");
+        partitionCounts.put("t", 4);
+        assertShares("[[0, 1], [2, 3]]");
+    }
+
+    @Test
+    void shouldBecomeClassicInsteadOfRejectingAGroupThatOutgrowsTheMemory() {
+        restart(1 << 20);
+        Peer a = start("a");
+        partitionCounts.put("t", 10_000);
+        start("b");
+        assertEquals(5000, a.owned.size());
+        assertClassic("raise group.memory.bytes");
+        assertEquals(List.of(), warnings);
+        restart(8 << 20);
+        assertTrue(describe().hasMemberDetails());
+    }
+
+    @Test
+    void shouldBecomeClassicBeforeTheRecordIsTooLarge() {
+        restart(1 << 30);
+        recordBytesMax = 1 << 20;
+        Peer a = start("a");
+        partitionCounts.put("t", 36_000);
+        run();
+        assertTrue(describe().hasMemberDetails());
+        assertEquals(36_000, a.owned.size());
+        partitionCounts.put("t", 37_000);
+        run();
+        assertClassic("too many partitions");
+        assertEquals(37_000, a.owned.size());
+    }
+
+    @Test
+    void shouldFenceEveryCommitFromBeforeAJoin() {
+        Peer a = start("a");
+        GroupRequest ofKeptPartition = a.commit();
+        GroupRequest withoutOffsets = new GroupRequest.Commit("g", a.member, List.of());
+        start("b");
+        expect(ErrorCode.ILLEGAL_GENERATION, ofKeptPartition);
+        expect(ErrorCode.ILLEGAL_GENERATION, withoutOffsets);
+    }
+
+    @Test
+    void shouldFreePartitionsWhoseSyncWentToThePreviousCoordinator() {
+        Peer a = start("a");
+        Peer b = new Peer("b", true);
+        b.step();
+        while (a.assignments == 1) {
+            a.step();
+        }
+        // A large group answers the sync before it writes this record.
+        log.remove(log.size() - 1);
+        b.loseReply();
+        coordinator = load();
+        run();
+        assertEquals(6, b.owned.size());
+    }
+
+    @Test
+    void shouldLookClassicExceptWhileAMemberUsesTheConsumerProtocol() {
+        Peer a = start("a");
+        assertFalse(describe().group().usesConsumerProtocol());
+        var join = new GroupRequest.Join("g", "new", "", "", SESSION_MS, REBALANCE_MS, "consumer", List.of());
+        ok(new Reconcile(join, Reconcile.JOIN, null));
+        assertTrue(describe().group().usesConsumerProtocol());
+        ok(new Reconcile(join, Reconcile.LEAVE, null));
+        run();
+        assertEquals(1, a.assignments);
+        assertEquals("range", describe().group().protocol());
+        a.leave();
+        coordinator = load();
+        assertFalse(describe().group().usesConsumerProtocol());
+    }
+
+    @Test
+    void shouldSettleAfterRandomChangesAndFailovers() {
+        Random random = new Random(TestSeed.get());
+        start("a");
+        for (int round = 0; round < (Boolean.getBoolean("tidemark.long") ? 3000 : 60); round++) {
+            IntStream.range(0, 100).forEach(step -> disturb(random));
+            appendsFail = false;
+            peers.forEach(peer -> peer.isBusy = false);
+            run();
+            assertEquals("Stable", describe().group().state());
+            assertEquals(12, peers.stream().mapToInt(peer -> peer.owned.size()).sum());
+            assertEquals(
+                    !hasOlderBrokers && peers.stream().allMatch(peer -> peer.allowsIncremental),
+                    describe().hasMemberDetails());
+            log.subList(0, log.size() - 1).clear();
+        }
+    }
+
+    private void disturb(Random random) {
+        Peer peer = peers.get(random.nextInt(peers.size()));
+        switch (random.nextInt(40)) {
+            case 0, 1 -> {
+                String name = "m" + random.nextInt(4);
+                peers.removeIf(each -> each.member.instanceId().equals(name));
+                new Peer(name, random.nextInt(6) > 0).step();
+            }
+            case 2 -> {
+                if (peers.size() > 1) {
+                    // If the removal is not stored, the next coordinator waits for the member's session.
+                    appendsFail = false;
+                    peer.leave();
+                }
+            }
+            case 3 -> {
+                coordinator.close();
+                coordinator = load();
+                peers.forEach(Peer::loseReply);
+            }
+            case 4 -> peer.loseReply();
+            case 5 -> peer.isBusy = !peer.isBusy;
+            case 6 -> appendsFail = random.nextInt(4) == 0;
+            case 7 -> hasOlderBrokers = random.nextInt(8) == 0;
+            default -> peer.step();
+        }
+        advance(10);
+    }
+
+    /** Starts one member after the other, and returns the first. */
+    private Peer start(String... names) {
+        for (String name : names) {
+            new Peer(name, true).step();
+            run();
+        }
+        return peers.get(peers.size() - names.length);
+    }
+
+    private void run() {
+        for (int round = 0; round < 30; round++) {
+            advance(100);
+            peers.forEach(Peer::step);
+        }
+    }
+
+    private void assertShares(String expected) {
+        run();
+        assertEquals(
+                expected,
+                peers.stream()
+                        .map(peer -> peer.owned.stream()
+                                .map(TopicPartition::partition)
+                                .toList())
+                        .toList()
+                        .toString());
+    }
+
+    private void assertClassic(String reason) {
+        assertFalse(describe().hasMemberDetails());
+        assertTrue(describe().message().contains(reason), describe().message());
+    }
+
+    private GroupReply describe() {
+        return ok(new GroupRequest.Describe("g"));
+    }
+
+    /** A static member that behaves like the native consumer. While it is busy, it keeps its partitions. */
+    private final class Peer {
+        final boolean allowsIncremental;
+        Membership member;
+        List<TopicPartition> owned = List.of();
+        boolean isBusy;
+        int assignments;
+
+        private CompletableFuture<GroupReply> call;
+        private boolean isSyncing;
+        private boolean mustJoin = true;
+
+        Peer(String instanceId, boolean allowsIncremental) {
+            this.allowsIncremental = allowsIncremental;
+            member = new Membership("", instanceId, -1);
+            peers.add(this);
+        }
+
+        void step() {
+            if (call == null && mustJoin && !isBusy) {
+                join();
+            } else if (call == null) {
+                mustJoin |= done(send(heartbeat(member))).code() != ErrorCode.NONE;
+            } else if (call.isDone()) {
+                GroupReply reply = call.join();
+                call = null;
+                onReply(reply);
+            }
+        }
+
+        private void join() {
+            byte[] topics = allowsIncremental
+                    ? ConsumerProtocol.encodeIncrementalSubscription(List.of("t"), 0)
+                    : ConsumerProtocol.encodeSubscription(List.of("t"), 0);
+            owned = List.of();
+            isSyncing = false;
+            call = send(new GroupRequest.Join(
+                    "g",
+                    member.memberId(),
+                    member.instanceId(),
+                    "",
+                    SESSION_MS,
+                    REBALANCE_MS,
+                    "consumer",
+                    List.of(new Entry("range", topics))));
+        }
+
+        private void onReply(GroupReply reply) {
+            if (reply.code() == ErrorCode.UNKNOWN_MEMBER_ID || reply.code() == ErrorCode.FENCED_INSTANCE_ID) {
+                member = new Membership("", member.instanceId(), -1);
+            } else if (reply.code() == ErrorCode.NONE && isSyncing) {
+                own(ConsumerProtocol.decodeAssignment(reply.assignment()));
+            } else if (reply.code() == ErrorCode.NONE) {
+                member = membership(reply, member.instanceId());
+                isSyncing = true;
+                call = send(new GroupRequest.Sync("g", member, ranges(reply.members())));
+            }
+        }
+
+        private void own(List<TopicPartition> partitions) {
+            assertTrue(peers.stream().allMatch(peer -> Collections.disjoint(new HashSet<>(peer.owned), partitions)));
+            for (TopicPartition name : partitions) {
+                assertEquals(member.generation(), generations.merge(name, member.generation(), Math::max));
+            }
+            owned = partitions;
+            mustJoin = false;
+            assignments++;
+        }
+
+        private List<Entry> ranges(List<GroupReply.Member> members) {
+            int count = partitionCounts.get("t");
+            List<Entry> ranges = new ArrayList<>();
+            int from = 0;
+            for (GroupReply.Member each : members.stream()
+                    .sorted(Comparator.comparing(GroupReply.Member::instanceId))
+                    .toList()) {
+                int to = from + count / members.size() + (ranges.size() < count % members.size() ? 1 : 0);
+                var range = IntStream.range(from, to).mapToObj(number -> new TopicPartition("t", number));
+                ranges.add(new Entry(each.memberId(), ConsumerProtocol.encodeAssignment(range.toList())));
+                from = to;
+            }
+            return ranges;
+        }
+
+        void loseReply() {
+            call = null;
+        }
+
+        GroupRequest commit() {
+            return new GroupRequest.Commit(
+                    "g",
+                    member,
+                    List.of(new GroupOffset("t", TOPIC_ID, owned.get(0).partition(), 7, -1, "")));
+        }
+
+        void leave() {
+            done(send(new GroupRequest.Leave("g", "", member.instanceId())));
+            peers.remove(this);
+        }
+    }
+}
