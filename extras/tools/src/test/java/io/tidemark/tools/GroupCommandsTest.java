@@ -14,6 +14,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.ConsumerRebalanceListener;
 import io.tidemark.client.Listener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
@@ -127,6 +128,36 @@ final class GroupCommandsTest {
         assertEquals(2, succeed("group reset-offsets g --to end").size());
         await("the count", () -> succeed("group describe g").get(0).endsWith(" waiting=10"));
         assertTrue(succeed("group describe g --json").get(0).contains("\"waiting\":10,\"members\""));
+    }
+
+    @Test
+    void shouldShowWhoAssignsAndWhichPartitionsAreMoving() {
+        ConsumerConfig config = ConsumerConfig.builder().groupId("g").build();
+        try (Consumer busy = client.consumer(config);
+                Consumer added = client.consumer(config);
+                Consumer plain = client.consumer(config)) {
+            busy.subscribe("jobs");
+            await("records", () -> !busy.poll(Duration.ofMillis(5)).isEmpty());
+            added.subscribe("jobs");
+            added.poll(Duration.ZERO);
+            await("the join", () -> succeed("group describe g").get(0).contains("members=2"));
+            var members = client.admin().describeConsumerGroup("g").members();
+            String target = members.get(1).memberId();
+            assertEquals(
+                    List.of(
+                            "assignedBy=coordinator assignor=range",
+                            "moving=jobs-1 from=" + members.get(0).memberId() + " to=" + target),
+                    succeed("group describe g").subList(3, 5));
+            String json = succeed("group describe g --json").get(0);
+            assertTrue(json.contains("\"assignedBy\":\"coordinator\",\"assignor\":\"range\""), json);
+            assertTrue(json.endsWith("\"movingTo\":\"" + target + "\"}]}"), json);
+
+            plain.subscribe(List.of("jobs"), new ConsumerRebalanceListener() {});
+            plain.poll(Duration.ZERO);
+            await("the join", () -> succeed("group describe g").get(0).contains("members=3"));
+            String line = succeed("group describe g").get(4);
+            assertTrue(line.matches("assignedBy=leader assignor=range reason=member .* has a plain .*"), line);
+        }
     }
 
     @Test

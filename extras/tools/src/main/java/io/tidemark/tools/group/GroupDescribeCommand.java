@@ -8,7 +8,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code tidemark group describe}. */
-@Command(name = "describe", description = "Shows a group's members, committed offsets and lag.")
+@Command(
+        name = "describe",
+        description =
+                "Shows a group's members, committed offsets and lag, who assigns its partitions, and which are moving.")
 final class GroupDescribeCommand extends ClientCommand implements Runnable {
 
     @Parameters(paramLabel = "GROUP", description = "The group id.")

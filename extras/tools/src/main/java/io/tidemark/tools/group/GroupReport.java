@@ -8,6 +8,8 @@ import io.tidemark.client.MemberDescription;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.Lag;
+import io.tidemark.client.internal.admin.ClientAdmin;
+import io.tidemark.client.internal.admin.GroupDetails;
 import io.tidemark.client.internal.listener.WaitingRecords;
 import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.TopicPartition;
@@ -28,7 +30,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A group's progress in all partitions of the topics that it reads. */
-record GroupReport(ConsumerGroupDescription group, List<Row> rows, Map<TopicPartition, Long> waiting) {
+record GroupReport(GroupDetails details, List<Row> rows, Map<TopicPartition, Long> waiting) {
     private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(5);
 
     /** The log is null while the partition has no leader. {@code recordEnd} is null unless a search has found it. */
@@ -53,10 +55,15 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows, Map<TopicPart
     }
 
     static GroupReport read(Client client, String groupId) {
-        ConsumerGroupDescription group = client.admin().describeConsumerGroup(groupId);
+        GroupDetails details = ((ClientAdmin) client.admin()).describeGroupDetails(groupId);
+        ConsumerGroupDescription group = details.description();
         Map<TopicPartition, String> owners = new HashMap<>();
         group.members().forEach(member -> member.assignment().forEach(name -> owners.put(name, member.memberId())));
-        Set<String> topics = Stream.concat(owners.keySet().stream(), group.offsets().keySet().stream())
+        Set<String> topics = Stream.of(
+                        owners.keySet(),
+                        group.offsets().keySet(),
+                        details.moving().keySet())
+                .flatMap(Set::stream)
                 .map(TopicPartition::topic)
                 .collect(Collectors.toSet());
         List<TopicPartition> names = new ArrayList<>();
@@ -81,7 +88,7 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows, Map<TopicPart
             rows.add(new Row(
                     name, at == null ? null : at.offset(), logs.get(name), recordEnds.get(name), owners.get(name)));
         }
-        return new GroupReport(group, rows, countWaiting(client, rows));
+        return new GroupReport(details, rows, countWaiting(client, rows));
     }
 
     /** Counts the records in the retry topics of listeners. The lag would include the markers of transactions. */
@@ -131,6 +138,7 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows, Map<TopicPart
     }
 
     void printTable(PrintStream out) {
+        ConsumerGroupDescription group = details.description();
         out.println("group=" + cell(group.groupId()) + " state=" + group.state() + " generation=" + group.generation()
                 + " coordinator=" + group.coordinator() + " members="
                 + group.members().size() + " lag=" + cell(totalLag())
@@ -138,6 +146,9 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows, Map<TopicPart
         for (MemberDescription member : group.members()) {
             out.println("member=" + cell(member.memberId()) + " instance=" + cell(member.groupInstanceId())
                     + " partitions=" + member.assignment().size());
+        }
+        if (!group.members().isEmpty()) {
+            printAssignment(out);
         }
         int width = rows.stream().mapToInt(row -> row.name().topic().length()).reduce("topic".length(), Math::max);
         String format = "%-" + width + "s  %9s  %12s  %12s  %12s  %s%n";
@@ -154,17 +165,42 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows, Map<TopicPart
         }
     }
 
+    private void printAssignment(PrintStream out) {
+        out.println("assignedBy=" + assignedBy() + " assignor=" + cell(nullIfEmpty(details.assignor()))
+                + (details.reason().isEmpty() ? "" : " reason=" + cell(details.reason())));
+        for (Row row : rows) {
+            String target = details.moving().get(row.name());
+            if (target != null) {
+                out.println("moving=" + row.name() + " from=" + cell(row.member()) + " to=" + cell(target));
+            }
+        }
+    }
+
+    private String assignedBy() {
+        return details.isIncremental() ? "coordinator" : "leader";
+    }
+
+    private static @Nullable String nullIfEmpty(String text) {
+        return text.isEmpty() ? null : text;
+    }
+
     private static String cell(@Nullable Object value) {
         return value == null ? "-" : LogText.escape(value);
     }
 
     void writeJson(JsonGenerator json) throws IOException {
+        ConsumerGroupDescription group = details.description();
         json.writeStartObject();
         json.writeStringField("group", group.groupId());
         json.writeStringField("state", group.state());
         json.writeNumberField("generation", group.generation());
         json.writeNumberField("coordinator", group.coordinator());
         json.writeObjectField("lag", totalLag());
+        if (!group.members().isEmpty()) {
+            json.writeStringField("assignedBy", assignedBy());
+            json.writeStringField("assignor", nullIfEmpty(details.assignor()));
+            json.writeStringField("reason", nullIfEmpty(details.reason()));
+        }
         if (!waiting.isEmpty()) {
             json.writeNumberField("waiting", totalWaiting());
         }
@@ -188,6 +224,9 @@ record GroupReport(ConsumerGroupDescription group, List<Row> rows, Map<TopicPart
                 json.writeObjectField("waiting", waiting.get(row.name()));
             }
             json.writeStringField("member", row.member());
+            if (details.moving().containsKey(row.name())) {
+                json.writeStringField("movingTo", details.moving().get(row.name()));
+            }
             json.writeEndObject();
         }
         json.writeEndArray();

@@ -473,6 +473,10 @@ public final class ClientAdmin implements Admin {
 
     @Override
     public ConsumerGroupDescription describeConsumerGroup(String groupId) {
+        return describeGroupDetails(groupId).description();
+    }
+
+    public GroupDetails describeGroupDetails(String groupId) {
         return groups().describe(groupId);
     }
 

@@ -64,7 +64,7 @@ final class GroupAdmin {
                 .toList();
     }
 
-    ConsumerGroupDescription describe(String group) {
+    GroupDetails describe(String group) {
         final GroupReply reply = read(new GroupRequest.Describe(checkId(group)));
         final GroupReply.Summary summary = reply.group();
         final List<MemberDescription> members = reply.members().stream()
@@ -74,8 +74,10 @@ final class GroupAdmin {
                         assignment(summary, member)))
                 .toList();
         final int coordinator = reply.coordinator().brokerId();
-        return new ConsumerGroupDescription(
-                group, summary.state(), summary.generation(), coordinator, members, currentOffsets(reply));
+        return GroupDetails.of(
+                new ConsumerGroupDescription(
+                        group, summary.state(), summary.generation(), coordinator, members, currentOffsets(reply)),
+                reply);
     }
 
     private static List<TopicPartition> assignment(GroupReply.Summary group, GroupReply.Member member) {
