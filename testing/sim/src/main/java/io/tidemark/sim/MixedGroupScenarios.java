@@ -5,24 +5,35 @@ import static io.tidemark.sim.GroupScenarios.coordinator;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
 
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
 import io.tidemark.group.ConsumerProtocol;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.sim.MixedGroupWorkload.Mix;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
 import io.tidemark.wire.GroupRequest.Reconcile;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
-/** Groups with members of Kafka's consumer protocol. */
+/** Groups in which the coordinator assigns. */
 final class MixedGroupScenarios {
     @Setup(partitions = 6)
     void shouldGiveAPartitionOneOwnerAmongNativeAndNewMembers(Scenario scenario) {
-        restartBrokers(scenario, new MixedGroupWorkload(scenario.cluster, 2));
+        restartBrokers(scenario, new MixedGroupWorkload(scenario.cluster, 2, Mix.NATIVE));
     }
 
     @Setup(partitions = 6)
     void shouldGiveAPartitionOneOwnerAmongCooperativeAndNewMembers(Scenario scenario) {
-        restartBrokers(scenario, new MixedGroupWorkload(scenario.cluster, 1));
+        restartBrokers(scenario, new MixedGroupWorkload(scenario.cluster, 1, Mix.COOPERATIVE));
+    }
+
+    @Setup(partitions = 6)
+    void shouldGiveAPartitionOneOwnerWhileNativeMembersChangeTheProtocol(Scenario scenario) {
+        restartBrokers(scenario, new MixedGroupWorkload(scenario.cluster, 3, Mix.MOSTLY_INCREMENTAL));
     }
 
     private static void restartBrokers(Scenario scenario, MixedGroupWorkload workload) {
@@ -73,6 +84,34 @@ final class MixedGroupScenarios {
         demand("G-05", partitions(ask(scenario, next(added))).isEmpty(), "the partition waits for its owner");
         rejoin(scenario, classic, kept);
         demand("G-04", partitions(ask(scenario, next(added))).size() == 1, "the released partition is granted");
+    }
+
+    @Setup(partitions = 6)
+    void shouldNotWaitForABusyNativeMemberAfterAFailover(Scenario scenario) {
+        List<Consumer> members = new ArrayList<>();
+        addNativeMember(scenario, members, 6);
+        addNativeMember(scenario, members, 3, 3);
+        // This member polls no more.
+        members.remove(0);
+        scenario.kill(coordinator(scenario, ask(scenario, new GroupRequest.Describe(MixedMember.GROUP))));
+        addNativeMember(scenario, members, 1, 2);
+    }
+
+    private static void addNativeMember(Scenario scenario, List<Consumer> members, Integer... shares) {
+        Consumer added = scenario.client
+                .client()
+                .consumer(ConsumerConfig.builder().groupId(MixedMember.GROUP).build());
+        added.subscribe(SimClient.TOPIC);
+        members.add(added);
+        BooleanSupplier haveShares = () -> {
+            members.forEach(member -> member.poll(Duration.ZERO));
+            return members.stream()
+                    .map(member -> member.assignment().size())
+                    .toList()
+                    .equals(List.of(shares));
+        };
+        scenario.cluster.await(20 * SECOND_NS, haveShares);
+        demand("G-06", haveShares.getAsBoolean(), "the polling members have the shares " + List.of(shares));
     }
 
     /** Returns a cooperative member's next assignment. As the leader, it assigns itself what it owns. */

@@ -20,30 +20,40 @@ final class MixedGroupWorkload {
     private static final int MEMBERS = 3;
     private static final int STEPS_MAX = 60;
 
+    /** Who shares the group with members of the consumer protocol. Native and cooperative members cannot share one. */
+    enum Mix {
+        COOPERATIVE,
+        NATIVE,
+        /** Most members are native and let the coordinator assign, so the group often changes its protocol. */
+        MOSTLY_INCREMENTAL
+    }
+
     final SimCluster cluster;
     final SplittableRandom random;
 
     private final List<MixedMember> members = new ArrayList<>();
-    /** Native and cooperative members have no assignor in common. */
-    private final boolean hasNativeMembers;
+    private final Mix mix;
 
     private int started;
     private int steps;
 
-    MixedGroupWorkload(SimCluster cluster, long seed) {
+    MixedGroupWorkload(SimCluster cluster, long seed, Mix mix) {
         this.cluster = cluster;
         random = new SplittableRandom(seed ^ 0x5eed0848L);
-        hasNativeMembers = seed % 2 == 0;
+        this.mix = mix;
         IntStream.range(0, MEMBERS).forEach(index -> members.add(newMember(index)));
         step();
     }
 
     private MixedMember newMember(int index) {
         started++;
+        if (mix == Mix.MOSTLY_INCREMENTAL && random.nextInt(4) > 0) {
+            return new NativeMember.Incremental(this, started);
+        }
         if (random.nextBoolean()) {
             return new IncrementalMember(this, started, index == 0 ? "static" : "");
         }
-        return hasNativeMembers ? new NativeMember(this, started) : new CooperativeMember(this, started);
+        return mix == Mix.COOPERATIVE ? new CooperativeMember(this, started) : new NativeMember(this, started);
     }
 
     private void step() {
@@ -55,6 +65,11 @@ final class MixedGroupWorkload {
             case 0 -> members.set(index, newMember(index)).kill();
             case 1 -> members.get(index).pause(random.nextLong(6 * SECOND_NS));
             case 2, 3, 4 -> members.set(index, newMember(index)).close();
+            case 5, 6 -> {
+                if (members.get(index) instanceof NativeMember.Incremental member) {
+                    member.stayBusy(random.nextLong(5 * SECOND_NS));
+                }
+            }
             default -> {}
         }
         cluster.world().scheduler().after(SECOND_NS / 2, this::step);

@@ -5,6 +5,7 @@ import static io.tidemark.sim.Scenario.demand;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ConsumerRebalanceListener;
+import io.tidemark.client.IncrementalRebalanceListener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.TidemarkException;
@@ -16,9 +17,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** The real consumer as a member of a mixed group. */
-final class NativeMember extends MixedMember implements ConsumerRebalanceListener {
+/** The real consumer as a member of a mixed group. Its callbacks need the classic protocol. */
+class NativeMember extends MixedMember implements ConsumerRebalanceListener {
     private final Consumer consumer;
+    private long busyUntilNs;
+
+    /** A member that lets the coordinator assign. */
+    static final class Incremental extends NativeMember implements IncrementalRebalanceListener {
+        Incremental(MixedGroupWorkload workload, int number) {
+            super(workload, number);
+        }
+    }
 
     NativeMember(MixedGroupWorkload workload, int number) {
         super(workload, number);
@@ -44,8 +53,16 @@ final class NativeMember extends MixedMember implements ConsumerRebalanceListene
         own(List.of());
     }
 
+    /** The member keeps its session and its partitions, but does not poll, as in a slow handler. */
+    void stayBusy(long durationNs) {
+        busyUntilNs = world.scheduler().nowNs() + durationNs;
+    }
+
     @Override
     void poll() {
+        if (world.scheduler().nowNs() < busyUntilNs) {
+            return;
+        }
         try {
             consumer.poll(Duration.ZERO);
         } catch (TidemarkException failure) {

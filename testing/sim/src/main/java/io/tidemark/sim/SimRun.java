@@ -2,6 +2,7 @@ package io.tidemark.sim;
 
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.pipeline.LaneView.ReplicaView;
+import io.tidemark.sim.MixedGroupWorkload.Mix;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -168,7 +169,9 @@ final class SimRun {
         GroupWorkload groups = new GroupWorkload(cluster, seed);
         if (seed % 20 == 16 || seed % 20 == 17) {
             groups.start();
-            mixed = new MixedGroupWorkload(cluster, seed);
+            mixed = new MixedGroupWorkload(cluster, seed, seed % 2 == 0 ? Mix.NATIVE : Mix.COOPERATIVE);
+        } else if (seed % 20 == 18) {
+            mixed = new MixedGroupWorkload(cluster, seed, Mix.MOSTLY_INCREMENTAL);
         }
         runFaults(cluster);
         converge(cluster, nemesis);
