@@ -1,6 +1,5 @@
 package io.tidemark.kafka.coordinator;
 
-import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.tidemark.image.TopicState;
@@ -23,9 +22,6 @@ final class TopicPatterns implements ClientSession.State {
     private static final int INSTRUCTIONS_MAX = 5000;
     private static final long SLICE_NS = 1_000_000;
     private static final long PAUSE_MS = 1;
-
-    /** A counted repetition, with the end of the group or quotation that it repeats, and its highest count. */
-    private static final Pattern REPETITION = Pattern.compile("(\\)|\\\\E)?\\{(?:\\d+,)?(\\d{1,4}),?\\}");
 
     /** RE2/J loops forever when it ignores the case of certain letters, which no topic name has. */
     private static final Pattern NOT_ASCII = Pattern.compile("[^\\x00-\\x7f]|\\\\x\\{");
@@ -53,27 +49,12 @@ final class TopicPatterns implements ClientSession.State {
         if (text.length() > LENGTH_MAX || NOT_ASCII.matcher(text).find()) {
             throw new PatternSyntaxException("use at most " + LENGTH_MAX + " characters, and only ASCII");
         }
-        Pattern pattern = expandedLength(text) > EXPANDED_LENGTH_MAX ? null : Pattern.compile(text);
+        Pattern pattern = ExpandedLength.of(text) > EXPANDED_LENGTH_MAX ? null : Pattern.compile(text);
         if (pattern == null || pattern.programSize() > INSTRUCTIONS_MAX) {
             throw new PatternSyntaxException(
                     "the pattern is too large; use fewer groups, and * or + in place of counts");
         }
         return pattern;
-    }
-
-    /** The compiler writes repetitions out, without a limit. This bound assumes that all repeated groups are nested. */
-    private static double expandedLength(String text) {
-        double length = text.length();
-        double copies = 1;
-        for (Matcher repetition = REPETITION.matcher(text); repetition.find(); ) {
-            int count = Math.max(1, Integer.parseInt(repetition.group(2)));
-            if (repetition.group(1) == null) {
-                length += count;
-            } else {
-                copies *= count;
-            }
-        }
-        return length * copies;
     }
 
     /** Returns whether the member's matches still hold, because neither the topics nor its rights have changed. */
