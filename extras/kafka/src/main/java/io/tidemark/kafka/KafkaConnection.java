@@ -70,6 +70,7 @@ final class KafkaConnection implements ConnectionHandler, ConnectionState, Conne
     private boolean isDraining;
     private boolean isReleased;
     private boolean isLibrdkafka;
+    private boolean isJavaClient;
 
     KafkaConnection(KafkaListener listener, RawConnection socket, ConnectionAge age) {
         this.age = age;
@@ -87,6 +88,11 @@ final class KafkaConnection implements ConnectionHandler, ConnectionState, Conne
     @Override
     public boolean isLibrdkafka() {
         return isLibrdkafka;
+    }
+
+    @Override
+    public boolean isJavaClient() {
+        return isJavaClient;
     }
 
     @Override
@@ -238,6 +244,7 @@ final class KafkaConnection implements ConnectionHandler, ConnectionState, Conne
             if (request instanceof ApiVersionsRequestData client) {
                 String software = client.clientSoftwareName() + " " + client.clientSoftwareVersion();
                 isLibrdkafka = software.contains("rdkafka") || software.startsWith("confluent-kafka");
+                isJavaClient = client.clientSoftwareName().equals("apache-kafka-java");
             }
             served.handler().handle(request, newCall(api, header, reader.heapBytes()));
         }

@@ -14,6 +14,9 @@ public interface ConnectionState {
     /** Returns whether the client has named librdkafka, or a library that wraps it, in ApiVersions. */
     boolean isLibrdkafka();
 
+    /** Returns whether the client has named itself as Kafka's Java client in ApiVersions. */
+    boolean isJavaClient();
+
     /** Returns the account for long polls and unread replies. */
     ReplyMemory.Account replyMemory();
 

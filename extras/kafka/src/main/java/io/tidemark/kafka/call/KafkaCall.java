@@ -59,6 +59,10 @@ public final class KafkaCall {
         return connection.isLibrdkafka();
     }
 
+    public boolean isJavaClient() {
+        return connection.isJavaClient();
+    }
+
     public SaslLogin login() {
         return connection.login();
     }

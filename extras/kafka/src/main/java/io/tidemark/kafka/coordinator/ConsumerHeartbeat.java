@@ -36,7 +36,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Serves one ConsumerGroupHeartbeat. It resolves topic ids and patterns, so the coordinator sees only names. */
 public final class ConsumerHeartbeat {
-    /** A member whose partitions are moving sends its heartbeats this many times as often. */
+    /**
+     * Kafka's Java client sends its heartbeats this many times as often while its partitions move. Other clients keep
+     * their interval, because they may use it as the request's timeout, as librdkafka does.
+     */
     private static final int REBALANCE_SPEEDUP = 10;
 
     private static final int HEARTBEATS_PER_SESSION_MIN = 3;
@@ -205,7 +208,7 @@ public final class ConsumerHeartbeat {
     private int intervalMs(GroupReply.Summary member) {
         int intervalMs = (int) Math.min(
                 broker.config().groupConsumerHeartbeatInterval().toMillis(), sessionMs() / HEARTBEATS_PER_SESSION_MIN);
-        return member.state().equals(GroupReply.Summary.STABLE)
+        return member.state().equals(GroupReply.Summary.STABLE) || !call.isJavaClient()
                 ? intervalMs
                 : Math.max(1, intervalMs / REBALANCE_SPEEDUP);
     }
