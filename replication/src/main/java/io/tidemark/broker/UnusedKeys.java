@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.controller.KafkaTopicSettings;
 import io.tidemark.text.ConfigKeys;
+import io.tidemark.wire.TransactionRequest;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -91,6 +92,7 @@ final class UnusedKeys {
         if (!ignored.isEmpty()) {
             given.warn("ignoring Kafka keys that have no meaning here: keys=" + ignored);
         }
+        checkTransactionTimeout(given);
         checkRoles(given);
     }
 
@@ -102,6 +104,16 @@ final class UnusedKeys {
             given.warn(problem);
         } else {
             given.problems().add(problem);
+        }
+    }
+
+    /** When the broker rejects a producer's timeout, Kafka's clients blame this key. */
+    private static void checkTransactionTimeout(GivenProperties given) {
+        String value = given.read("transaction.max.timeout.ms");
+        if (value.matches("\\+?\\d+") && Double.parseDouble(value) > TransactionRequest.TIMEOUT_MAX_MS) {
+            given.warn("the limit of 24 hours on a transaction's timeout cannot be raised: transaction.max.timeout.ms="
+                    + value + "; remove it, and set the producers' transaction.timeout.ms to at most "
+                    + TransactionRequest.TIMEOUT_MAX_MS);
         }
     }
 

@@ -119,6 +119,17 @@ class KafkaPropertiesTest {
         assertTrue(given.warnings().get(1).endsWith("keys=[num.io.threads, transaction.state.log.min.isr]"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"86400000,false", "86400001,true", "99999999999999999999,true", "-1,false", "long,false", "'',false"})
+    void shouldWarnOfATransactionTimeoutAboveTheLimit(String value, boolean isAbove) {
+        GivenProperties given =
+                new GivenProperties(lines(BASE + "transaction.max.timeout.ms=" + value), new Properties());
+
+        BrokerProperties.parse(given);
+
+        assertEquals(isAbove, given.warnings().stream().anyMatch(warning -> warning.contains("24 hours")));
+    }
+
     @Test
     void shouldLoadAKraftFileOnceItHasACoordinationService() {
         assertTrue(problem(KRAFT).contains("KRaft (process.roles) is not supported; set coordination"));
