@@ -58,6 +58,20 @@ class TidemarkClusterTest {
     }
 
     @Test
+    void kafkaClientsSeeBrokerOneUnderTheAdvertisedHost() throws Exception {
+        try (var cluster = TidemarkCluster.builder()
+                        .setting("advertised.host", "localhost")
+                        .build()
+                        .start();
+                Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.kafkaAddresses()))) {
+            var node = admin.describeCluster().nodes().get().iterator().next();
+            assertEquals(1, node.id());
+            assertEquals("localhost", node.host());
+            assertEquals("localhost:" + node.port(), cluster.kafkaAddresses());
+        }
+    }
+
+    @Test
     void twoBrokersCreateTopicsWithTwoReplicas() throws Exception {
         try (var cluster = TidemarkCluster.builder().brokers(2).build().start();
                 Admin admin = Admin.create(Map.of("bootstrap.servers", cluster.kafkaAddresses()))) {
