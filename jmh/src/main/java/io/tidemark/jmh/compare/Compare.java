@@ -16,6 +16,7 @@ public final class Compare {
     private static final String USAGE = """
         Usage: jmh/compare [--quick | --brief] [--rows PREFIX,...] [--release COMMIT] [--json FILE] [--page]
                jmh/compare --page FILE...
+               jmh/compare --insert FILE
                jmh/compare --flag ...  runs Tidemark with --add-exports; must come first (default: --no-flag)
           --quick  take one sample of each figure instead of three to five
           --brief  take two or three samples, and halve the warm-up of each load on a cluster
@@ -25,6 +26,8 @@ public final class Compare {
           --json   write all samples to FILE as sections finish (default: jmh/target/compare/last.json)
           --page   rewrite the measured sections of docs/reference/performance.md as they finish, or
                    from the given JSON files; a later file replaces rows of an earlier one
+          --insert  rewrite the sections of a JSON file from any machine, with the rows of its --release,
+                   and name that machine below each table
         Exit status: 0 if all rows were measured, 1 if one failed, 2 for a bad argument or file.
         """;
 
@@ -56,6 +59,9 @@ public final class Compare {
                 .withRequiredArg()
                 .defaultsTo(root.resolve("jmh/target/compare/last.json").toString());
         var release = parser.accepts("release").withRequiredArg();
+        var insert = parser.accepts("insert")
+                .availableUnless("page", "rows", "release", "json", "quick", "brief")
+                .withRequiredArg();
         var files = parser.nonOptions();
         OptionSet options = parser.parse(arguments);
         List<Row> rows = Rows.select(options.valuesOf(prefixes));
@@ -69,6 +75,8 @@ public final class Compare {
             rows.forEach(row -> System.out.printf(
                     "%-32s %s: %s%n",
                     row.heading().id(), row.heading().section(), row.heading().title()));
+        } else if (options.has(insert) && options.valuesOf(files).isEmpty()) {
+            Page.insert(page, all, Report.read(Path.of(options.valueOf(insert))));
         } else if (!options.valuesOf(files).isEmpty()) {
             if (!options.has("page")
                     || effort != Effort.FULL

@@ -78,8 +78,27 @@ final class Page {
                     : "";
             page.replace(section.getKey(), table(rows) + note);
         }
-        Files.writeString(file, page.text);
-        Files.writeString(file.resolveSibling(CHART), Chart.of(page.text));
+        page.write();
+    }
+
+    /** Rewrites the sections of a report from any machine, with its rows for a release, and names that machine. */
+    static void insert(Path file, List<Row.Heading> all, Report report) throws IOException {
+        Map<String, Result> results = new LinkedHashMap<>();
+        report.rows().forEach(row -> results.put(row.heading().id(), row));
+        Page page = new Page(file);
+        String note = "\nThese figures are from a separate " + report.mode() + " run on " + report.machine() + ".\n";
+        for (String section : sections(all, results).keySet()) {
+            List<Result> rows = report.rows().stream()
+                    .filter(row -> row.heading().section().equals(section))
+                    .toList();
+            page.replace(section, table(rows) + note);
+        }
+        page.write();
+    }
+
+    private void write() throws IOException {
+        Files.writeString(file, text);
+        Files.writeString(file.resolveSibling(CHART), Chart.of(text));
     }
 
     private static Map<String, List<Result>> sections(List<Row.Heading> all, Map<String, Result> results)

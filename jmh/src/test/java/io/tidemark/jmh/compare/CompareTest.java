@@ -171,6 +171,18 @@ class CompareTest {
     }
 
     @Test
+    void anInsertedSectionNamesItsMachineAndShowsTheRelease() throws IOException {
+        Path page = page();
+        Report report = saved("laptop", result("a", Row.Kind.TIME, 1.0), result("a@v1", Row.Kind.TIME, 2.0));
+        assertThrows(IOException.class, () -> Page.insert(page, headings("a", "b"), report));
+        Page.insert(page, headings("a"), report);
+        String text = Files.readString(page);
+        for (String part : List.of("Machine: machine.", "| 1 ms |", "| 2 ms |", "quick run on laptop.", "kept")) {
+            assertTrue(text.contains(part), text);
+        }
+    }
+
+    @Test
     void thePublishedPageShowsEveryRow() throws IOException {
         String text = Files.readString(Path.of("../docs/reference/performance.md"));
         assertEquals(Chart.of(text), Files.readString(Path.of("../docs/reference", Page.CHART)));
