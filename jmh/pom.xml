@@ -16,6 +16,7 @@
     <jraft.version>1.4.1</jraft.version>
     <!-- The version that JRaft uses, whose class path would otherwise have two. -->
     <rocksdb.version>8.8.1</rocksdb.version>
+    <spring-kafka.version>4.2.0</spring-kafka.version>
     <sqlite.version>3.53.4.0</sqlite.version>
     <!-- The smoke test runs benchmarks in its own JVM, and ProcessCpu needs this. -->
     <test.module.jvm>-XX:-UseDynamicNumberOfCompilerThreads</test.module.jvm>
@@ -185,6 +186,18 @@
       <exclusions>
         <exclusion>
           <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.kafka</groupId>
+      <artifactId>spring-kafka</artifactId>
+      <version>${spring-kafka.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>io.micrometer</groupId>
           <artifactId>*</artifactId>
         </exclusion>
       </exclusions>

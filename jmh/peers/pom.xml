@@ -51,6 +51,17 @@
       </dependencies>
     </profile>
     <profile>
+      <!-- Used together with the profile kafka. -->
+      <id>spring-kafka</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.springframework.kafka</groupId>
+          <artifactId>spring-kafka</artifactId>
+          <version>${spring-kafka.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <id>jraft</id>
       <dependencies>
         <dependency>

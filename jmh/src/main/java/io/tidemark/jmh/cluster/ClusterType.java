@@ -22,6 +22,8 @@ public enum ClusterType {
     TIDEMARK_LISTENER(null),
     /** Three broker JVMs and a client JVM. */
     KAFKA("kafka", Option.RETENTION, Option.KAFKA_CLIENT, Option.KAFKA_DEFAULTS),
+    /** The same, with Spring for Apache Kafka. */
+    SPRING("spring-kafka", Option.CONSUMER_PROTOCOL),
     /** Three nodes in one JVM; tasks are applied at the leader. */
     JRAFT("jraft", Option.FSYNC, Option.COUNTER, Option.COUNTER_READ),
     /** Three nodes in one JVM; the client reaches the leader through shared memory. */
@@ -45,7 +47,7 @@ public enum ClusterType {
     boolean supports(Load load) {
         return (load.option() == Option.NONE || options.contains(load.option()))
                 && (!load.needsTopic()
-                        || Set.of(TIDEMARK_TCP, TIDEMARK_ETCD, TIDEMARK_POSTGRESQL, KAFKA)
+                        || Set.of(TIDEMARK_TCP, TIDEMARK_ETCD, TIDEMARK_POSTGRESQL, KAFKA, SPRING)
                                 .contains(this));
     }
 
@@ -54,7 +56,7 @@ public enum ClusterType {
             case TIDEMARK_TCP, TIDEMARK_ETCD, TIDEMARK_POSTGRESQL, TIDEMARK_TLS, TIDEMARK_ONE_JVM, TIDEMARK_YIELDING ->
                 new TidemarkCluster(site, this);
             case TIDEMARK_LISTENER -> new TidemarkCluster(site, this).kafkaClients();
-            case KAFKA -> new KafkaClients(site, KafkaCluster.start(site));
+            case KAFKA, SPRING -> new KafkaClients(site, KafkaCluster.start(site));
             case JRAFT -> new JraftCluster(site.directory());
             case AERON -> new AeronNodes(site.directory());
         };

@@ -49,6 +49,7 @@ public final class ClusterWorker {
         RunningCluster cluster = type.start(site);
         Failovers failovers = new Failovers(site, cluster);
         Map<Load, GroupJoins> groups = new HashMap<>();
+        Map<Load, Integer> seeds = new HashMap<>();
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = input.readLine(); line != null; line = input.readLine()) {
             String[] words = line.split(" ", 2);
@@ -62,6 +63,7 @@ public final class ClusterWorker {
                 case JOIN ->
                     groups.computeIfAbsent(load, key -> new GroupJoins(cluster, key))
                             .sample();
+                case ROLL -> new RollingDeployment(cluster, load).sample(seeds.merge(load, 1, Integer::sum));
                 default -> LoadGenerator.sample(cluster, load, Duration.ofMillis(Long.parseLong(words[1])));
             };
             System.out.println(metrics.entrySet().stream()

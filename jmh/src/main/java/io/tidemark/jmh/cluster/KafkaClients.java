@@ -78,6 +78,7 @@ final class KafkaClients implements RunningCluster {
         private final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(10), 3);
         private final List<TopicPartition> partitions;
         private final int fetchWaitMs;
+        private final String listenerProtocol;
         private long sent;
 
         KafkaSender(KafkaProducer<byte[], byte[]> producer, String topic, Load load, Runnable onCommit)
@@ -87,6 +88,7 @@ final class KafkaClients implements RunningCluster {
             value = load.newValue();
             // After a rewind, the consumer first waits for the reply to its fetch at the end.
             fetchWaitMs = load.pace() == Load.Pace.CONSUME ? 5 : 500;
+            listenerProtocol = load.option() == Load.Option.CONSUMER_PROTOCOL ? "consumer" : "classic";
             partitions = IntStream.range(0, load.partitions())
                     .mapToObj(partition -> new TopicPartition(topic, partition))
                     .toList();
@@ -130,6 +132,16 @@ final class KafkaClients implements RunningCluster {
                     .toList()) {
                 reply.get();
             }
+        }
+
+        @Override
+        public void sendTo(int partition) throws Exception {
+            producer.send(new ProducerRecord<>(topic, partition, null, value)).get();
+        }
+
+        @Override
+        public Instance listen(Handler handler) {
+            return SpringListener.start(bootstrap, topic, listenerProtocol, handler);
         }
 
         @Override

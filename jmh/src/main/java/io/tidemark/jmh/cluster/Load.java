@@ -32,7 +32,9 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         /** One to each partition, after the broker with their only replicas has been killed and started again. */
         RESTART,
         /** One per second to each partition, while a member joins a group of Kafka's consumers. */
-        JOIN
+        JOIN,
+        /** 25 per second, while five instances of a listener are replaced. */
+        ROLL
     }
 
     /** A change to the records or the configuration. A probe sends 100 B at a fixed rate to another topic. */
@@ -50,6 +52,8 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         KAFKA_CLIENT,
         /** The same, with the default batch size and linger of Kafka's producer. */
         KAFKA_DEFAULTS,
+        /** Spring: the listeners have {@code group.protocol=consumer}. */
+        CONSUMER_PROTOCOL,
         /** Tidemark, one in flight: a transaction with one record for each partition. */
         TRANSACTION,
         /** Each record is a command with an increment of a counter per 8 B. Replicas fsync before they acknowledge. */

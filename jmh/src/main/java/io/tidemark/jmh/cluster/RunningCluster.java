@@ -1,6 +1,8 @@
 package io.tidemark.jmh.cluster;
 
+import java.util.Collection;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** Three running nodes. They stop with the JVM that started them. */
 interface RunningCluster {
@@ -41,6 +43,12 @@ interface RunningCluster {
         /** Sends a record to each partition, and waits for all of them. */
         void sendToEachPartition() throws Exception;
 
+        /** Sends a record to one partition, and waits for it. */
+        void sendTo(int partition) throws Exception;
+
+        /** Starts a listener in the topic's group, with its own connections. */
+        Instance listen(Handler handler);
+
         /** Assigns partition 0 to all brokers. */
         void addReplica() throws Exception;
 
@@ -50,6 +58,14 @@ interface RunningCluster {
         /** Asks for the preferred leaders, and returns whether they lead already. */
         boolean electPreferred();
     }
+
+    /** What a listener calls for each record. */
+    interface Handler {
+        void handle(int partition, long offset);
+    }
+
+    /** A running listener. {@code stop} returns when it has finished its handler and closed. */
+    record Instance(Supplier<Collection<Integer>> partitions, Runnable stop) {}
 
     /** A consumer that copies each value. */
     interface Reader extends AutoCloseable {

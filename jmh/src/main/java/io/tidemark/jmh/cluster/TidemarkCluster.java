@@ -5,12 +5,15 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.Listener;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.SendCallback;
+import io.tidemark.client.Topic;
+import io.tidemark.client.ValueCodec;
 import io.tidemark.jmh.cluster.RunningCluster.Sender;
 import io.tidemark.jmh.cluster.RunningCluster.TopicSender;
 import io.tidemark.log.TopicPartition;
@@ -213,6 +216,20 @@ final class TidemarkCluster implements RunningCluster {
                     .map(partition -> producer.send(topic, partition.partition(), null, value))
                     .toList()
                     .forEach(CompletableFuture::join);
+        }
+
+        @Override
+        public void sendTo(int partition) {
+            producer.send(topic, partition, null, value).join();
+        }
+
+        @Override
+        public Instance listen(Handler handler) {
+            Client own = Client.connect(Startup.HOST + ":" + site.port(0));
+            Listener listener = own.listen(Topic.of(topic, ValueCodec.of(bytes -> bytes, bytes -> bytes)), topic)
+                    .start(message -> handler.handle(
+                            message.record().partition(), message.record().offset()));
+            return new Instance(() -> listener.status().partitions(), () -> CloseHelper.closeAll(listener, own));
         }
 
         @Override

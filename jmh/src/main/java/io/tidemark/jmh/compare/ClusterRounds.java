@@ -70,9 +70,9 @@ final class ClusterRounds implements AutoCloseable {
     void run(List<Source.Cluster> sources, List<Source.Cluster> later, Samples samples) throws InterruptedException {
         List<Source.Cluster> left = new ArrayList<>(sources);
         while (!left.isEmpty()) {
-            Load load = withoutYield(left.get(0).load());
+            Load load = withoutPeerOption(left.get(0).load());
             List<Source.Cluster> turns = left.stream()
-                    .filter(source -> withoutYield(source.load()).equals(load))
+                    .filter(source -> withoutPeerOption(source.load()).equals(load))
                     .toList();
             left.removeAll(turns);
             measure(new ArrayList<>(turns), samples);
@@ -88,8 +88,9 @@ final class ClusterRounds implements AutoCloseable {
         }
     }
 
-    private static Load withoutYield(Load load) {
-        return load.option() == Load.Option.YIELD
+    /** Loads that differ only in a peer's setting take turns. */
+    private static Load withoutPeerOption(Load load) {
+        return load.option() == Load.Option.YIELD || load.option() == Load.Option.CONSUMER_PROTOCOL
                 ? new Load(load.pace(), load.valueBytes(), load.partitions(), Load.Option.NONE)
                 : load;
     }
@@ -100,7 +101,7 @@ final class ClusterRounds implements AutoCloseable {
                 || load.pace() == Load.Pace.JOIN;
     }
 
-    /** The round before the first is the warm-up, or the first failover or join. A restart needs neither. */
+    /** The round before the first is the warm-up, or the first failover or join. Restarts and rolls have none. */
     private void measure(List<Source.Cluster> turns, Samples samples) throws InterruptedException {
         long startNs = System.nanoTime();
         for (int round = -1; effort.needsRound(round, System.nanoTime() - startNs); round++) {
@@ -113,7 +114,8 @@ final class ClusterRounds implements AutoCloseable {
                     } else if (needsNewCluster(source.load())) {
                         Double ms = sample(cluster, source.load(), "first").get("ms");
                         samples.add(source, Map.of(FIRST_FAILOVER, Objects.requireNonNull(ms)));
-                    } else if (source.load().pace() != Load.Pace.RESTART) {
+                    } else if (source.load().pace() != Load.Pace.RESTART
+                            && source.load().pace() != Load.Pace.ROLL) {
                         warm(cluster, source.load(), warmupMaxNs);
                         startNs = System.nanoTime();
                     }
@@ -160,7 +162,7 @@ final class ClusterRounds implements AutoCloseable {
                     case THROUGHPUT -> load.option() == Load.Option.RETENTION ? 8_000 : 2_000;
                     case STEADY, FIXED_RATE, FAN_OUT -> 5_000;
                     case ONE_IN_FLIGHT, END_TO_END, CONSUME -> 1_500;
-                    case CATCH_UP, FAILOVER, FIRST_FAILOVER, RESTART, JOIN -> 0;
+                    case CATCH_UP, FAILOVER, FIRST_FAILOVER, RESTART, JOIN, ROLL -> 0;
                 });
     }
 

@@ -43,6 +43,7 @@ final class Rows {
         recoveryAndCompaction();
         coldStart();
         groupJoin();
+        rollingDeployment();
     }
 
     /** Returns the rows whose ids start with one of the prefixes, or all if there is none. */
@@ -310,6 +311,23 @@ final class Rows {
         add("join-gap-before", "Longest gap without a join", "ms", Kind.TIME, null, tcpPair(load, "gap-before-ms"));
         Figure revoked = cluster(TIDEMARK, ClusterType.TIDEMARK_TCP, load, "revoked");
         add("join-revoked", "Revoked, but not for the new member", "partitions", Kind.TIME, null, revoked);
+    }
+
+    private void rollingDeployment() {
+        section = "Rolling deployment";
+        roll("roll-kept", "Longest gap in a kept partition", "ms", "gap-ms");
+        roll("roll-moved", "Longest gap in a moved partition", "ms", "moved-gap-ms");
+        roll("roll-moves", "Changes of owner", "moves", "moves");
+    }
+
+    private void roll(String id, String title, String unit, String metric) {
+        Load load = new Load(Pace.ROLL, 100, 20, Option.NONE);
+        Load incremental = new Load(Pace.ROLL, 100, 20, Option.CONSUMER_PROTOCOL);
+        Figure own = cluster(TIDEMARK, ClusterType.TIDEMARK_TCP, load, metric);
+        Figure classic = cluster("Spring, classic", ClusterType.SPRING, load, metric);
+        Figure consumer = cluster("Spring, consumer", ClusterType.SPRING, incremental, metric);
+        add(id + "-classic", title, unit, Kind.TIME, null, own, classic);
+        add(id + "-consumer", title, unit, Kind.TIME, null, own, consumer);
     }
 
     private static Load burst(int valueBytes) {
