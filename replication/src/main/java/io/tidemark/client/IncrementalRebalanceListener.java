@@ -2,7 +2,8 @@ package io.tidemark.client;
 
 /**
  * Rebalance callbacks that let each member of the group rebalance on its own, so that a slow member does not pause the
- * others. A plain {@link ConsumerRebalanceListener} makes all members give up their partitions before any gets new ones.
+ * others. A plain {@link ConsumerRebalanceListener} makes all members give up their partitions before any gets new
+ * ones.
  *
  * <p>A member still gives up all of its partitions, and then gets its whole new assignment. The previous owner of a
  * partition has returned from {@link #onPartitionsRevoked} by then, unless the group has removed it. The callbacks must

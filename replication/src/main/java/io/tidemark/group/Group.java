@@ -34,12 +34,6 @@ final class Group {
 
     private static final long WATCH_INTERVAL_MS = 1000;
 
-    /** Each record has all members, so the changes of a large group are coalesced to this rate. */
-    private static final int WRITE_BYTES_PER_MS = 1024;
-
-    /** A group may write at once what it was allowed to write in this much time before. */
-    private static final long WRITE_BURST_MS = 256;
-
     /** What the groups of a coordinator share. */
     record Context(GroupLog log, long initialDelayMs, Function<String, TopicShape> shapes, IncrementalPolicy policy) {}
 
@@ -62,6 +56,7 @@ final class Group {
     final GroupOffsets offsets = new GroupOffsets();
     final IdleTime idle = new IdleTime();
     final Probation probation = new Probation();
+    final GenerationWriter writer;
     GroupRoom.Charge charge = GroupRoom.Charge.NONE;
 
     private final Context context;
@@ -82,16 +77,12 @@ final class Group {
 
     private long reviewAtMs = Long.MIN_VALUE;
 
-    private int storedGeneration;
-    private long writeAtMs = Long.MIN_VALUE;
-    /** Whether the stored generation may have a member that was removed. */
-    private boolean isRemovalUnstored;
-
     private @Nullable IncrementalRebalance incremental;
 
     Group(String id, Context context) {
         this.id = id;
         this.context = context;
+        writer = new GenerationWriter(this, context.log);
     }
 
     void restore(GroupRecords.Generation stored) {
@@ -102,7 +93,7 @@ final class Group {
         }
         incremental = restored;
         generation = stored.number();
-        storedGeneration = generation;
+        writer.onRestored();
         protocolType = stored.protocolType();
         protocol = stored.protocol();
         idle.restore(stored.idleMs());
@@ -290,7 +281,7 @@ final class Group {
         if (state == State.STABLE
                 && next.protocolNames().equals(previous.protocolNames())
                 && next.subscribedTopics(protocol).equals(previous.subscribedTopics(protocol))
-                && store(toRecord(0)).code() == ErrorCode.NONE) {
+                && writer.store(toRecord(0)).code() == ErrorCode.NONE) {
             if (next.id.equals(leaderId())) {
                 watchAtMs = nowMs;
             }
@@ -301,7 +292,7 @@ final class Group {
         }
     }
 
-    /** Follows the topics, the brokers and the memory after a valid heartbeat. Returns whether the group has changed. */
+    /** Follows the topics, the brokers and the memory after a valid heartbeat. Returns whether anything changed. */
     boolean afterHeartbeat(Membership sender, long nowMs) {
         boolean hasChanged = incremental != null && incremental.confirm(members.get(sender.memberId()), nowMs);
         if (nowMs >= reviewAtMs) {
@@ -358,7 +349,7 @@ final class Group {
         members.values().forEach(member -> member.assignment = Member.NO_BYTES);
         members.values().forEach(member -> member.complete(joined(member), nowMs));
         // If this fails, the next change of the group's offsets tries again.
-        storeIfEmpty();
+        writer.storeIfEmpty();
     }
 
     private void enter(State next, long nowMs) {
@@ -398,7 +389,7 @@ final class Group {
                 member.assignment = assignment.content();
             }
         }
-        GroupReply stored = store(toRecord(0));
+        GroupReply stored = writer.store(toRecord(0));
         if (stored.code() == ErrorCode.NONE) {
             enter(State.STABLE, nowMs);
             members.values().forEach(member -> member.complete(synced(member), nowMs));
@@ -424,7 +415,7 @@ final class Group {
     /** Members may commit while a rebalance is being prepared, because they still own their partitions. */
     GroupReply checkCommit(Membership sender, List<GroupOffset> wanted, long nowMs) {
         if (sender.generation() < 0 && members.isEmpty()) {
-            return storeIfEmpty();
+            return writer.storeIfEmpty();
         }
         if (sender.equals(Membership.NONE)) {
             return GroupReply.of(
@@ -439,13 +430,13 @@ final class Group {
     /** A sender without a membership is fenced by its transactional id alone. A rebalance does not reject a member. */
     GroupReply checkTransactionalCommit(Membership sender, List<GroupOffset> wanted, long nowMs) {
         return sender.generation() < 0 && sender.memberId().isEmpty()
-                ? storeIfEmpty()
+                ? writer.storeIfEmpty()
                 : renewIfCurrent(sender, wanted, nowMs);
     }
 
     GroupReply checkEmpty() {
         return members.isEmpty()
-                ? storeIfEmpty()
+                ? writer.storeIfEmpty()
                 : error(ErrorCode.NON_EMPTY_GROUP, "members=" + members.size() + "; stop its consumers first");
     }
 
@@ -478,7 +469,7 @@ final class Group {
         if (incremental != null) {
             incremental.onTime(nowMs);
         }
-        storeRemovalIfDue(nowMs);
+        writer.storeRemovalIfDue(nowMs);
     }
 
     void removeIf(Predicate<Member> condition, long nowMs) {
@@ -499,26 +490,15 @@ final class Group {
         if (incremental != null) {
             incremental.onRemoved(removed, nowMs);
         } else {
-            isRemovalUnstored = hasMembers() && storedGeneration > 0;
-            storeRemovalIfDue(nowMs);
+            writer.onRemoval(nowMs);
             prepareRebalance(nowMs);
             completeJoinsIfReady(nowMs);
         }
     }
 
-    /** Spares the next coordinator the wait for a removed member's session. A failure costs only that wait. */
-    private void storeRemovalIfDue(long nowMs) {
-        if (isRemovalUnstored && nowMs >= writeAtMs) {
-            isRemovalUnstored = false;
-            List<Member> stored = new ArrayList<>(members.values());
-            stored.add(stored.get(0).expiredCopy());
-            storePaced(toRecord(stored, 0), nowMs);
-        }
-    }
-
     long deadlineMs() {
         long deadlineMs = incremental == null ? Math.min(rebalanceEndMs, delayEndMs) : incremental.deadlineMs();
-        deadlineMs = Math.min(deadlineMs, isRemovalUnstored ? writeAtMs : Long.MAX_VALUE);
+        deadlineMs = Math.min(deadlineMs, writer.deadlineMs());
         for (Member member : members.values()) {
             deadlineMs = Math.min(deadlineMs, member.deadlineMs());
         }
@@ -565,36 +545,11 @@ final class Group {
                 .orElse(null);
     }
 
-    /** Keeps a failover from restoring members that would overwrite what an outsider has committed since. */
-    private GroupReply storeIfEmpty() {
-        return members.isEmpty() && storedGeneration != generation ? store(toRecord(0)) : GroupReply.OK;
-    }
-
-    private GroupReply store(GroupLog.Entry record) {
-        GroupLog.Result result = context.log.append(List.of(record));
-        if (result.appended() > 0) {
-            storedGeneration = generation;
-            isRemovalUnstored = false;
-        }
-        return result.reply();
-    }
-
-    /** Stores the record, and postpones {@link #nextWriteMs} by its size. */
-    GroupReply storePaced(GroupLog.Entry record, long nowMs) {
-        int bytes = Objects.requireNonNull(record.value()).length;
-        writeAtMs = Math.max(writeAtMs, nowMs - WRITE_BURST_MS) + bytes / WRITE_BYTES_PER_MS;
-        return store(record);
-    }
-
-    long nextWriteMs(long nowMs) {
-        return Math.max(nowMs, writeAtMs);
-    }
-
     GroupLog.Entry toRecord(long idleMs) {
         return toRecord(List.copyOf(members.values()), idleMs);
     }
 
-    private GroupLog.Entry toRecord(List<Member> stored, long idleMs) {
+    GroupLog.Entry toRecord(List<Member> stored, long idleMs) {
         byte[] shares = incremental == null || stored.isEmpty() ? Member.NO_BYTES : incremental.encode();
         return GroupRecords.generation(
                 id, new GroupRecords.Generation(generation, protocolType, protocol, stored, idleMs, shares));
@@ -602,7 +557,7 @@ final class Group {
 
     /** Returns whether the log has a generation or an offset of the group. */
     boolean isStored() {
-        return storedGeneration > 0 || !offsets.isEmpty();
+        return writer.hasStored() || !offsets.isEmpty();
     }
 
     /** Returns whether no rebalance is in progress. */

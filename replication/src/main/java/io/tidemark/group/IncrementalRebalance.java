@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rebalances of a group in which the coordinator assigns, as in Kafka's consumer protocol (KIP-848). Each member has
- * an epoch of its own. Classic members take part through their joins.
+ * The rebalances of a group in which the coordinator assigns, as in Kafka's consumer protocol (KIP-848). Each member
+ * has an epoch of its own. Classic members take part through their joins.
  *
  * <p>A request that may change an assignment waits for the next {@link #step}, which serves all such requests with one
  * record. The step runs at once unless the group has written much lately.
@@ -211,8 +211,8 @@ final class IncrementalRebalance {
     }
 
     /**
-     * Takes a classic member's heartbeat with its current epoch in place of its sync, which may have gone to the previous
-     * coordinator. Returns whether that was needed.
+     * Takes a classic member's heartbeat with its current epoch in place of its sync, which may have gone to the
+     * previous coordinator. Returns whether that was needed.
      */
     boolean confirm(@Nullable Member member, long nowMs) {
         Share share = shareOf(member);
@@ -291,7 +291,7 @@ final class IncrementalRebalance {
     }
 
     private void scheduleStep(long nowMs) {
-        stepAtMs = shares.isEmpty() ? nowMs : group.nextWriteMs(nowMs);
+        stepAtMs = shares.isEmpty() ? nowMs : group.writer.nextWriteMs(nowMs);
         if (nowMs >= stepAtMs) {
             step(nowMs);
         }
@@ -334,7 +334,7 @@ final class IncrementalRebalance {
         updateAssignments(changed);
         ownership.review(shares.values(), nowMs);
         GroupReply stored =
-                isUnstored || !changed.isEmpty() ? group.storePaced(group.toRecord(0), nowMs) : GroupReply.OK;
+                isUnstored || !changed.isEmpty() ? group.writer.storePaced(group.toRecord(0), nowMs) : GroupReply.OK;
         isUnstored = stored.code() != ErrorCode.NONE;
         if (stored.code() == ErrorCode.GROUP_MAX_SIZE_REACHED && rejectUnstored(stored, nowMs)) {
             return;
@@ -360,7 +360,8 @@ final class IncrementalRebalance {
     /** The members see one classic rebalance. Each can commit with its own epoch until it joins. */
     private void awaitAllJoins(long nowMs) {
         // Spares the next coordinator the wait for a removed member. No reply depends on it.
-        isUnstored = isUnstored && group.storePaced(group.toRecord(0), nowMs).code() != ErrorCode.NONE;
+        isUnstored =
+                isUnstored && group.writer.storePaced(group.toRecord(0), nowMs).code() != ErrorCode.NONE;
         if (shares.keySet().stream().allMatch(Member::isWaiting)) {
             group.becomeClassic(nowMs);
             return;

@@ -95,7 +95,7 @@ public record GroupReply(
         return withMemberId(MEMBER_DETAILS);
     }
 
-    /** Returns whether the coordinator assigns in a described group. The subscriptions then have the members' targets. */
+    /** Returns whether the coordinator assigns in a described group. The subscriptions then have the targets. */
     public boolean hasMemberDetails() {
         // Release 0.7 sends no mark.
         return memberId.equals(MEMBER_DETAILS) || group().usesConsumerProtocol();
