@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.client.internal.support.NoCallbacks;
 import io.tidemark.log.TopicPartition;
 import java.time.Duration;
 import java.time.Instant;
@@ -77,7 +78,7 @@ public interface Consumer extends AutoCloseable {
      * Subscribes without a listener; see {@link #subscribe(Collection, ConsumerRebalanceListener)}.
      */
     default void subscribe(Collection<String> topics) {
-        subscribe(topics, new IncrementalRebalanceListener() {});
+        subscribe(topics, new NoCallbacks());
     }
 
     /**

@@ -6,7 +6,6 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -21,9 +20,6 @@ import java.util.TreeSet;
 public final class ConsumerProtocol {
     public static final String TYPE = "consumer";
 
-    /** Ends the user data of a member that lets the coordinator assign. Leaders and earlier releases ignore it. */
-    private static final byte[] INCREMENTAL_MARK = ":incremental".getBytes(StandardCharsets.US_ASCII);
-
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
 
     private ConsumerProtocol() {
@@ -32,27 +28,17 @@ public final class ConsumerProtocol {
     }
 
     public static byte[] encodeSubscription(Collection<String> topics, int userData) {
-        return encodeSubscription(topics, userData, Member.NO_BYTES);
+        return encodeSubscription(topics, userData, RebalanceMark.NONE);
     }
 
-    private static byte[] encodeSubscription(Collection<String> topics, int userData, byte[] mark) {
+    public static byte[] encodeSubscription(Collection<String> topics, int userData, RebalanceMark mark) {
         final ConsumerProtocol writer = new ConsumerProtocol();
         writer.putInt(topics.size());
         topics.forEach(writer::putString);
-        writer.putInt(Integer.BYTES + mark.length);
+        writer.putInt(Integer.BYTES + mark.bytes().length);
         writer.putInt(userData);
-        writer.out.writeBytes(mark);
+        writer.out.writeBytes(mark.bytes());
         return writer.toBytes();
-    }
-
-    /** Encodes the subscription of a classic member that lets the coordinator assign. */
-    public static byte[] encodeIncrementalSubscription(Collection<String> topics, int userData) {
-        return encodeSubscription(topics, userData, INCREMENTAL_MARK);
-    }
-
-    static boolean allowsIncremental(byte[] subscription) {
-        final int from = Math.max(0, subscription.length - INCREMENTAL_MARK.length);
-        return Arrays.equals(subscription, from, subscription.length, INCREMENTAL_MARK, 0, INCREMENTAL_MARK.length);
     }
 
     /** Returns the partition numbers of each topic, with the topics sorted. */

@@ -326,7 +326,7 @@ final class IncrementalRebalance {
             // A classic member learns an epoch only from its join, which has raised it.
             if (changed.add(share) && !share.isClassic()) {
                 share.member.epoch = group.nextGeneration();
-            } else if (isOptional() && share.member.isWaiting()) {
+            } else if (share.member.isWaiting() && share.member.allowsIncremental()) {
                 // The join may have waited, and a partition's next owner must have a higher generation.
                 share.member.epoch = group.generation();
             }
@@ -346,11 +346,12 @@ final class IncrementalRebalance {
     }
 
     private void replyToWaiting(GroupReply stored, long nowMs) {
-        Set<Share> owners = ownership.partitionsBy(slot -> slot.owner).keySet();
+        Set<Share> owners = ownership.owners();
         shares.forEach((member, share) -> {
             share.isUnstored &= isUnstored;
             // With an empty assignment, the member would learn of its first partitions only at a later heartbeat.
-            boolean awaitsFirst = isOptional() && share.status == Share.Status.WAITING && !owners.contains(share);
+            boolean awaitsFirst =
+                    member.allowsIncremental() && share.status != Share.Status.SETTLED && !owners.contains(share);
             if (member.isWaiting() && (isUnstored || !awaitsFirst)) {
                 member.complete(isUnstored ? stored : assignmentOf(share), nowMs);
             }

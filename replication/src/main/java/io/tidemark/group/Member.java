@@ -115,7 +115,11 @@ final class Member {
 
     /** Returns whether this is a classic member that lets the coordinator assign. */
     boolean allowsIncremental() {
-        return ConsumerProtocol.allowsIncremental(subscription(GroupRequest.Reconcile.RANGE));
+        return RebalanceMark.INCREMENTAL.isIn(subscription(GroupRequest.Reconcile.RANGE));
+    }
+
+    boolean needsWholeFirstShare() {
+        return RebalanceMark.WHOLE_FIRST_SHARE.isIn(subscription(GroupRequest.Reconcile.RANGE));
     }
 
     boolean hasProtocols(List<GroupRequest.Entry> others) {

@@ -26,6 +26,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Groups that have only classic members, and for which the coordinator assigns while the policy allows it. */
@@ -46,7 +47,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
             coordinator = load();
         }
         busy.isBusy = true;
-        Peer added = new Peer("d", true);
+        Peer added = new Peer("d", RebalanceMark.INCREMENTAL);
         assertShares("[[0, 1, 2, 3], [4, 5], [6, 7, 8], [9, 10, 11]]");
         assertEquals("PreparingRebalance", describe().group().state());
         added.leave();
@@ -62,7 +63,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
     void shouldAnswerANewMemberWithItsFirstPartitions() {
         Peer busy = start("a");
         busy.isBusy = true;
-        Peer added = new Peer("b", true);
+        Peer added = new Peer("b", RebalanceMark.INCREMENTAL);
         run();
         assertEquals(0, added.assignments);
         busy.isBusy = false;
@@ -71,10 +72,22 @@ class IncrementalPolicyTest extends CoordinatorCase {
         assertEquals(6, added.owned.size());
     }
 
+    @ParameterizedTest
+    @CsvSource({"INCREMENTAL, '[6, 7]', 2", "WHOLE_FIRST_SHARE, [], 1"})
+    void shouldSplitAFirstShareOnlyForAMemberWithCallbacks(RebalanceMark mark, String early, int assignments) {
+        Peer busy = start("a", "c");
+        busy.isBusy = true;
+        Peer added = new Peer("b", mark);
+        assertShares("[[0, 1, 2, 3, 4, 5], [8, 9, 10, 11], " + early + "]");
+        busy.isBusy = false;
+        assertShares("[[0, 1, 2, 3], [8, 9, 10, 11], [4, 5, 6, 7]]");
+        assertEquals(assignments, added.assignments);
+    }
+
     @Test
     void shouldRemoveAMemberThatStaysBusyBeyondItsRebalanceTimeout() {
         Peer busy = start("a");
-        Peer added = new Peer("b", true);
+        Peer added = new Peer("b", RebalanceMark.INCREMENTAL);
         added.step();
         peers.remove(busy);
         for (int i = 0; i < 3; i++) {
@@ -103,7 +116,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
     void shouldGiveAMemberWithPlainCallbacksOneClassicRebalance() {
         Peer busy = start("a", "b", "c");
         busy.isBusy = true;
-        Peer plain = new Peer("d", false);
+        Peer plain = new Peer("d", RebalanceMark.NONE);
         assertShares("[[0, 1, 2, 3], [], [], []]");
         coordinator = load();
         peers.forEach(Peer::loseReply);
@@ -121,7 +134,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
     @Test
     void shouldStoreALeaveThatCompletesTheJoins() {
         Peer last = start("a");
-        Peer plain = new Peer("b", false);
+        Peer plain = new Peer("b", RebalanceMark.NONE);
         plain.step();
         last.leave();
         coordinator = load();
@@ -194,7 +207,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
     @Test
     void shouldFreePartitionsWhoseSyncWentToThePreviousCoordinator() {
         Peer a = start("a");
-        Peer b = new Peer("b", true);
+        Peer b = new Peer("b", RebalanceMark.INCREMENTAL);
         b.step();
         while (a.assignments == 1) {
             a.step();
@@ -235,7 +248,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
             assertEquals("Stable", describe().group().state());
             assertEquals(12, peers.stream().mapToInt(peer -> peer.owned.size()).sum());
             assertEquals(
-                    !hasOlderBrokers && peers.stream().allMatch(peer -> peer.allowsIncremental),
+                    !hasOlderBrokers && peers.stream().allMatch(peer -> peer.mark != RebalanceMark.NONE),
                     describe().hasMemberDetails());
             log.subList(0, log.size() - 1).clear();
         }
@@ -247,7 +260,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
             case 0, 1 -> {
                 String name = "m" + random.nextInt(4);
                 peers.removeIf(each -> each.member.instanceId().equals(name));
-                new Peer(name, random.nextInt(6) > 0).step();
+                new Peer(name, RebalanceMark.values()[(random.nextInt(7) + 2) / 3]).step();
             }
             case 2 -> {
                 if (peers.size() > 1) {
@@ -273,7 +286,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
     /** Starts one member after the other, and returns the first. */
     private Peer start(String... names) {
         for (String name : names) {
-            new Peer(name, true).step();
+            new Peer(name, RebalanceMark.INCREMENTAL).step();
             run();
         }
         return peers.get(peers.size() - names.length);
@@ -309,7 +322,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
 
     /** A static member that behaves like the native consumer. While it is busy, it keeps its partitions. */
     private final class Peer {
-        final boolean allowsIncremental;
+        final RebalanceMark mark;
         Membership member;
         List<TopicPartition> owned = List.of();
         boolean isBusy;
@@ -319,8 +332,8 @@ class IncrementalPolicyTest extends CoordinatorCase {
         private boolean isSyncing;
         private boolean mustJoin = true;
 
-        Peer(String instanceId, boolean allowsIncremental) {
-            this.allowsIncremental = allowsIncremental;
+        Peer(String instanceId, RebalanceMark mark) {
+            this.mark = mark;
             member = new Membership("", instanceId, -1);
             peers.add(this);
         }
@@ -338,9 +351,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
         }
 
         private void join() {
-            byte[] topics = allowsIncremental
-                    ? ConsumerProtocol.encodeIncrementalSubscription(List.of("t"), 0)
-                    : ConsumerProtocol.encodeSubscription(List.of("t"), 0);
+            byte[] topics = ConsumerProtocol.encodeSubscription(List.of("t"), 0, mark);
             owned = List.of();
             isSyncing = false;
             call = send(new GroupRequest.Join(

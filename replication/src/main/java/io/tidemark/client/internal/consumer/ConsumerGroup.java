@@ -11,6 +11,8 @@ import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.GroupRequests;
 import io.tidemark.client.internal.agent.RevokedRecords;
 import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.client.internal.support.NoCallbacks;
+import io.tidemark.group.RebalanceMark;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
@@ -48,7 +50,7 @@ final class ConsumerGroup {
     private final CommittedPositions positions;
     private final RevokedRecords revoked = new RevokedRecords();
     private Set<String> topics = Set.of();
-    private ConsumerRebalanceListener listener = new ConsumerRebalanceListener() {};
+    private ConsumerRebalanceListener listener = new NoCallbacks();
     /** The generation in which the current assignment was received. It fences the commits of its positions. */
     private Membership membership = Membership.NONE;
 
@@ -146,12 +148,19 @@ final class ConsumerGroup {
     private void joinAgain() {
         final int number = ++join;
         final Set<String> subscribed = topics;
-        final boolean isIncremental = listener instanceof IncrementalRebalanceListener;
+        final RebalanceMark mark = rebalanceMark();
         // The listener may have unsubscribed.
         if (!subscribed.isEmpty()) {
-            context.agent().execute(() -> member.join(number, subscribed, isIncremental));
+            context.agent().execute(() -> member.join(number, subscribed, mark));
         }
         mustJoin = false;
+    }
+
+    private RebalanceMark rebalanceMark() {
+        if (listener instanceof NoCallbacks) {
+            return RebalanceMark.WHOLE_FIRST_SHARE;
+        }
+        return listener instanceof IncrementalRebalanceListener ? RebalanceMark.INCREMENTAL : RebalanceMark.NONE;
     }
 
     private void apply(GroupMember.Event event) {

@@ -10,6 +10,7 @@ import io.tidemark.client.internal.agent.GroupRequests;
 import io.tidemark.client.internal.support.AccessFailures;
 import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.group.ConsumerProtocol;
+import io.tidemark.group.RebalanceMark;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
@@ -86,7 +87,7 @@ final class GroupMember {
     private Set<String> topics = Set.of();
     private String memberId = "";
     private int generation = -1;
-    private boolean allowsIncremental;
+    private RebalanceMark mark = RebalanceMark.NONE;
     private boolean mustCheckCoverage;
     private boolean isInStep;
     private boolean hasReportedDenial;
@@ -133,9 +134,9 @@ final class GroupMember {
         polledAtNs = timeNs;
     }
 
-    void join(int number, Set<String> subscribed, boolean isIncremental) {
+    void join(int number, Set<String> subscribed, RebalanceMark allowed) {
         join = number;
-        allowsIncremental = isIncremental;
+        mark = allowed;
         hasReportedDenial &= subscribed.equals(topics);
         topics = subscribed;
         warnAtNs = Deadlines.after(nowNs, WARN_NS);
@@ -239,7 +240,7 @@ final class GroupMember {
     }
 
     private void sendJoin() {
-        final byte[] subscription = watched.subscription(allowsIncremental);
+        final byte[] subscription = watched.subscription(mark);
         state = State.JOINING;
         call = requests.start(
                 new GroupRequest.Join(

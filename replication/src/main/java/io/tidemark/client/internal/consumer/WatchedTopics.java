@@ -6,6 +6,7 @@ import io.tidemark.client.internal.agent.Metadata;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.group.ConsumerProtocol;
+import io.tidemark.group.RebalanceMark;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.text.LogText;
@@ -71,11 +72,8 @@ final class WatchedTopics {
     }
 
     /** With a hash of the metadata in the subscription, any member that sees new partitions causes a rebalance. */
-    byte[] subscription(boolean allowsIncremental) {
-        final int hash = remember() + forcedRebalances;
-        return allowsIncremental
-                ? ConsumerProtocol.encodeIncrementalSubscription(readable, hash)
-                : ConsumerProtocol.encodeSubscription(readable, hash);
+    byte[] subscription(RebalanceMark allowed) {
+        return ConsumerProtocol.encodeSubscription(readable, remember() + forcedRebalances, allowed);
     }
 
     /** Makes the next subscription differ from the last. */
