@@ -28,11 +28,12 @@ final class IncrementalPolicy {
         for (Member member : group.members()) {
             if (!member.allowsIncremental()) {
                 return "member " + member.id
-                        + " has a plain ConsumerRebalanceListener, or is a client of Kafka or of an earlier release";
+                        + " has a plain ConsumerRebalanceListener, or is a client of Kafka or of an earlier release"
+                        + "; use IncrementalRebalanceListener or group.protocol=consumer, or upgrade it";
             }
         }
         if (hasOlderBrokers.getAsBoolean()) {
-            return "a broker runs an earlier release";
+            return "a broker runs an earlier release; finish the upgrade";
         }
         double share = group.isIncremental() ? 1 : ENTRY_SHARE;
         long groupBytes = group.incrementalBytes();

@@ -147,7 +147,7 @@ final class GroupCommandsTest {
                     List.of(
                             "assignedBy=coordinator assignor=range",
                             "moving=jobs-1 from=" + members.get(0).memberId() + " to=" + target),
-                    succeed("group describe g").subList(3, 5));
+                    succeed("group describe g").subList(6, 8));
             String json = succeed("group describe g --json").get(0);
             assertTrue(json.contains("\"assignedBy\":\"coordinator\",\"assignor\":\"range\""), json);
             assertTrue(json.endsWith("\"movingTo\":\"" + target + "\"}]}"), json);
@@ -155,7 +155,7 @@ final class GroupCommandsTest {
             plain.subscribe(List.of("jobs"), new ConsumerRebalanceListener() {});
             plain.poll(Duration.ZERO);
             await("the join", () -> succeed("group describe g").get(0).contains("members=3"));
-            String line = succeed("group describe g").get(4);
+            String line = succeed("group describe g").get(7);
             assertTrue(line.matches("assignedBy=leader assignor=range reason=member .* has a plain .*"), line);
         }
     }

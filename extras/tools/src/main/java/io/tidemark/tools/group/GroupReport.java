@@ -147,9 +147,6 @@ record GroupReport(GroupDetails details, List<Row> rows, Map<TopicPartition, Lon
             out.println("member=" + cell(member.memberId()) + " instance=" + cell(member.groupInstanceId())
                     + " partitions=" + member.assignment().size());
         }
-        if (!group.members().isEmpty()) {
-            printAssignment(out);
-        }
         int width = rows.stream().mapToInt(row -> row.name().topic().length()).reduce("topic".length(), Math::max);
         String format = "%-" + width + "s  %9s  %12s  %12s  %12s  %s%n";
         out.printf(format, "topic", "partition", "committed", "end", "lag", "member");
@@ -162,6 +159,9 @@ record GroupReport(GroupDetails details, List<Row> rows, Map<TopicPartition, Lon
                     cell(row.end()),
                     cell(row.lag()),
                     cell(row.member()));
+        }
+        if (!group.members().isEmpty()) {
+            printAssignment(out);
         }
     }
 
