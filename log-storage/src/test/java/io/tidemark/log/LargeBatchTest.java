@@ -106,6 +106,30 @@ class LargeBatchTest {
         }
     }
 
+    // D-11: the preallocated zeros complete a batch if its write stops within its own last zeros.
+    @Test
+    void shouldRecoverAPartlyWrittenBatchOnlyIfItWasAccepted() throws IOException {
+        try (LogStore store = open("live")) {
+            final Log log = logOf(store);
+            final int attempts = 10;
+            int rejected = 0;
+            for (int i = 0; i < attempts; i++) {
+                append(log, 0, "a");
+                // The next batch is then written with a system call.
+                log.flush();
+                disk.fillDisk();
+                try {
+                    append(log, 0, "\0".repeat(70));
+                } catch (final DiskFullException e) {
+                    rejected++;
+                }
+                disk.heal();
+                assertEquals(records(log, 0), recordsAfterKill("killed-" + i));
+            }
+            assertTrue(rejected > 0 && rejected < attempts, "rejected=" + rejected);
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {100, 10_000, 65_536, 100_000})
     void shouldNotRecoverBatchInsideTheValueOfRejectedOne(int nextBytes) throws IOException {

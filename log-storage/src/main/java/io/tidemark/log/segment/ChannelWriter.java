@@ -5,6 +5,7 @@ import static java.nio.ByteOrder.BIG_ENDIAN;
 import io.tidemark.log.format.AppendTimeStamp;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.memory.Buffers;
 import java.io.IOException;
 import java.lang.ref.WeakReference;
@@ -55,6 +56,22 @@ final class ChannelWriter {
 
     void writeStaged(FileHandle file, int length, int position) throws IOException {
         file.write(staged.clear().limit(length), position);
+    }
+
+    /**
+     * Like {@link #writeStaged}, but a full disk is no error if the file has all the bytes. A write may stop within the
+     * zeros that end a batch. Recovery would accept that batch, so it must not be rejected.
+     */
+    void writeStagedOverZeros(FileHandle file, int length, int position) throws IOException {
+        try {
+            writeStaged(file, length, position);
+        } catch (final NoSpaceException e) {
+            final ByteBuffer found = ByteBuffer.allocate(length);
+            if (file.read(found, position) < length
+                    || !found.clear().equals(staged.clear().limit(length))) {
+                throw e;
+            }
+        }
     }
 
     /** Writes straight from a buffer that wraps an array or a byte buffer. */

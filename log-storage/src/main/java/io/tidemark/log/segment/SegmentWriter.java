@@ -595,7 +595,7 @@ public final class SegmentWriter {
             if (staged < length) {
                 channel.write(file, batch, from + staged, length - staged, at + staged);
             }
-            channel.writeStaged(file, staged, at);
+            channel.writeStagedOverZeros(file, staged, at);
         } catch (final NoSpaceException e) {
             staleEnd = Math.max(staleEnd, at + length);
             synchronized (this) {
