@@ -116,6 +116,9 @@ final class MoveRules {
 
     private void changed(SimStore store, List<Change> changes) {
         State before = store.state();
+        if (store == usable && before == State.OPEN) {
+            changes.forEach(oracle.repairs()::admitFence);
+        }
         if (oracle.repairs().isRolledBack() || oracle.repairs().isSplit()) {
             changes.forEach(store::record);
             oracle.repairs().onChanged(store, before);

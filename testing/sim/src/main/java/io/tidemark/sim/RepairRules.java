@@ -1,7 +1,9 @@
 package io.tidemark.sim;
 
+import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnOp;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -164,6 +166,29 @@ final class RepairRules {
         if (now.lossEpoch() <= loss.before.leaderEpoch() || now.lossFrom() > loss.from) {
             throw new SimViolation("C-10", "a return has not declared a loss: from=" + loss.from + ", " + now);
         }
+    }
+
+    /** Accepts a repair without a restore if a directory has returned that an earlier repair has not seen (R17). */
+    void admitFence(Change change) {
+        if (repairs > 0
+                && change instanceof Change.Put put
+                && put.key().path().equals(SimStore.CLUSTER_ID)
+                && put.entry().valueText().contains("gone back in time")
+                && cluster.brokers().stream().anyMatch(this::hasCopyAheadOfStore)) {
+            isRolledBack = true;
+        }
+    }
+
+    private boolean hasCopyAheadOfStore(SimBroker broker) {
+        SeenBroker last = oracle.lastIncarnation(broker.id);
+        long stored = Long.parseLong("0" + cluster.store().text("/brokers/checkpoints/" + broker.id));
+        return last != null
+                && oracle.isReplaced(new SeenRecord.Member(broker.id, last.incarnation()))
+                && stored > 0
+                && broker.textOf(Path.of("tidemark.metadata-checkpoint"))
+                        .lines()
+                        .filter(line -> line.startsWith("sequence="))
+                        .anyMatch(line -> Long.parseLong(line.substring("sequence=".length())) > stored);
     }
 
     /** Called after each change of a store that is rolled back or split. */

@@ -666,7 +666,9 @@ final class SimBroker {
         return textOf(directory.resolve(log).resolve(OWNER)).strip();
     }
 
-    private String textOf(Path file) {
+    /** Returns the text of a file, or "" if it is missing. A relative path starts at the data directory. */
+    String textOf(Path path) {
+        Path file = directory.resolve(path);
         if (!files.exists(file)) {
             return "";
         }

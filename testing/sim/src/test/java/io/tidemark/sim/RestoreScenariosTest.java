@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.partition.StoreRollback;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -83,6 +84,32 @@ final class RestoreScenariosTest {
 
         // The inventory has used incarnation 3.
         assertEquals(4, scenario.cluster.oracle().lastIncarnation(lost.id).incarnation());
+    }
+
+    // R17, K-08: the broker has reported with an empty disk, so its checkpoint in the store has started again.
+    @Test
+    void shouldRepairAgainIfADiskReturnsThatTheRepairHasNotSeen(Scenario scenario) {
+        SimBroker replaced = scenario.replica(0, scenario.leader());
+        for (int i = 0; i < 8; i++) {
+            scenario.alter("retention.ms", "98765432" + i);
+            scenario.runFor(Scenario.SECOND_NS / 10);
+        }
+        Path original = replaced.backUp();
+        restoreWithNewDisk(scenario);
+        awaitRepair(scenario);
+        scenario.awaitInSync(replaced, true);
+        scenario.commit(5);
+
+        scenario.kill(replaced);
+        scenario.cluster.oracle().onDirectoryReplaced(replaced);
+        replaced.restore(original);
+        scenario.start(replaced);
+
+        scenario.await(
+                "another repair", () -> scenario.cluster.oracle().repairs().repairs() == 2);
+        scenario.awaitInSync(replaced, true);
+        scenario.commit(5);
+        assertEquals(-1, scenario.record().lossEpoch());
     }
 
     /** Broker 1 writes the result. */
