@@ -111,7 +111,7 @@ class LargeBatchTest {
     void shouldRecoverAPartlyWrittenBatchOnlyIfItWasAccepted() throws IOException {
         try (LogStore store = open("live")) {
             final Log log = logOf(store);
-            final int attempts = 10;
+            final int attempts = 30;
             int rejected = 0;
             for (int i = 0; i < attempts; i++) {
                 append(log, 0, "a");
@@ -126,7 +126,7 @@ class LargeBatchTest {
                 disk.heal();
                 assertEquals(records(log, 0), recordsAfterKill("killed-" + i));
             }
-            assertTrue(rejected > 0 && rejected < attempts, "rejected=" + rejected);
+            assertTrue(rejected > attempts * 3 / 4, "rejected=" + rejected);
         }
     }
 

@@ -59,19 +59,33 @@ final class ChannelWriter {
     }
 
     /**
-     * Like {@link #writeStaged}, but a full disk is no error if the file has all the bytes. A write may stop within the
-     * zeros that end a batch. Recovery would accept that batch, so it must not be rejected.
+     * Like {@link #writeStaged}, but leaves no valid batch if it throws for lack of space. A write may stop within the
+     * zeros that end a batch, and recovery would accept that batch. Erasing it is better than accepting it, because a
+     * mapped read of its unallocated end can fault.
      */
     void writeStagedOverZeros(FileHandle file, int length, int position) throws IOException {
         try {
             writeStaged(file, length, position);
         } catch (final NoSpaceException e) {
-            final ByteBuffer found = ByteBuffer.allocate(length);
-            if (file.read(found, position) < length
-                    || !found.clear().equals(staged.clear().limit(length))) {
+            if (!hasStaged(file, length, position) || tryErase(file, length, position)) {
                 throw e;
             }
         }
+    }
+
+    private boolean tryErase(FileHandle file, int length, int position) throws IOException {
+        try {
+            file.write(ByteBuffer.allocate(length), position);
+            return true;
+        } catch (final NoSpaceException e) {
+            return !hasStaged(file, length, position);
+        }
+    }
+
+    private boolean hasStaged(FileHandle file, int length, int position) throws IOException {
+        final ByteBuffer found = ByteBuffer.allocate(length);
+        return file.read(found, position) == length
+                && found.clear().equals(staged.clear().limit(length));
     }
 
     /** Writes straight from a buffer that wraps an array or a byte buffer. */
