@@ -260,7 +260,8 @@ class IncrementalPolicyTest extends CoordinatorCase {
             case 0, 1 -> {
                 String name = "m" + random.nextInt(4);
                 peers.removeIf(each -> each.member.instanceId().equals(name));
-                new Peer(name, RebalanceMark.values()[(random.nextInt(7) + 2) / 3]).step();
+                RebalanceMark mark = random.nextBoolean() ? RebalanceMark.INCREMENTAL : RebalanceMark.WHOLE_FIRST_SHARE;
+                new Peer(name, random.nextInt(6) == 0 ? RebalanceMark.NONE : mark).step();
             }
             case 2 -> {
                 if (peers.size() > 1) {
