@@ -1,11 +1,12 @@
 package io.tidemark.group;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.tidemark.group.RecordFields.bytes;
+import static io.tidemark.group.RecordFields.string;
 
+import io.tidemark.group.RecordFields.Output;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupRequest;
-import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -190,56 +191,5 @@ public final class GroupRecords {
         }
         earlier.add(bytes(in));
         return earlier.get(earlier.size() - 1);
-    }
-
-    static boolean flag(ByteBuffer in) {
-        return in.get() != 0;
-    }
-
-    public static String string(ByteBuffer in) {
-        return new String(bytes(in), UTF_8);
-    }
-
-    static byte[] bytes(ByteBuffer in) {
-        int length = in.getInt();
-        if (length < 0 || length > in.remaining()) {
-            throw new BufferUnderflowException();
-        }
-        byte[] bytes = new byte[length];
-        in.get(bytes);
-        return bytes;
-    }
-
-    /** Encodes a key or a value. */
-    public static final class Output {
-        private final ByteArrayOutputStream out = new ByteArrayOutputStream(64);
-
-        public Output int32(int value) {
-            out.writeBytes(ByteBuffer.allocate(Integer.BYTES).putInt(value).array());
-            return this;
-        }
-
-        public Output int64(long value) {
-            return int32((int) (value >>> Integer.SIZE)).int32((int) value);
-        }
-
-        Output flag(boolean value) {
-            out.write(value ? 1 : 0);
-            return this;
-        }
-
-        Output bytes(byte[] value) {
-            int32(value.length);
-            out.writeBytes(value);
-            return this;
-        }
-
-        public Output string(String value) {
-            return bytes(value.getBytes(UTF_8));
-        }
-
-        public byte[] toArray() {
-            return out.toByteArray();
-        }
     }
 }

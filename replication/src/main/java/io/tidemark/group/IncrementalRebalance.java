@@ -368,7 +368,7 @@ final class IncrementalRebalance {
             return;
         }
         shares.forEach((member, share) -> {
-            share.status = Share.Status.DUE;
+            share.raise(Share.Status.DUE);
             share.setAwaited(!member.isWaiting(), nowMs);
         });
     }
@@ -448,7 +448,7 @@ final class IncrementalRebalance {
 
     /** Encodes what the group's record has after its members. */
     byte[] encode() {
-        GroupRecords.Output out = new GroupRecords.Output();
+        RecordFields.Output out = new RecordFields.Output();
         List<Share> ordered = group.members().stream().map(this::shareOf).toList();
         ordered.forEach(share -> out.string(share.classicProtocol)
                 .int32(share.member.epoch)
@@ -460,10 +460,10 @@ final class IncrementalRebalance {
 
     void restore(List<Member> members, ByteBuffer in) {
         for (Member member : members) {
-            Share share = new Share(member, GroupRecords.string(in));
+            Share share = new Share(member, RecordFields.string(in));
             member.epoch = in.getInt();
             share.oldestEpoch = in.getInt();
-            share.isAway = GroupRecords.flag(in);
+            share.isAway = RecordFields.flag(in);
             shares.put(member, share);
         }
         ownership.read(in, List.copyOf(shares.values()));

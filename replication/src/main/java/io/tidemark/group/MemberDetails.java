@@ -14,7 +14,7 @@ public record MemberDetails(
         Set<String> names, String pattern, String rack, int epoch, boolean isClassic, List<TopicPartition> target) {
 
     byte[] encode() {
-        byte[] rest = new GroupRecords.Output()
+        byte[] rest = new RecordFields.Output()
                 .string(pattern)
                 .string(rack)
                 .int32(epoch)
@@ -37,10 +37,10 @@ public record MemberDetails(
         ByteBuffer in = ConsumerProtocol.afterUserData(subscription);
         return new MemberDetails(
                 ConsumerProtocol.decodeSubscription(subscription),
-                GroupRecords.string(in),
-                GroupRecords.string(in),
+                RecordFields.string(in),
+                RecordFields.string(in),
                 in.getInt(),
-                GroupRecords.flag(in),
-                ConsumerProtocol.decodeAssignment(GroupRecords.bytes(in)));
+                RecordFields.flag(in),
+                ConsumerProtocol.decodeAssignment(RecordFields.bytes(in)));
     }
 }

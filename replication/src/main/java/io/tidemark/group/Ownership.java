@@ -200,7 +200,7 @@ final class Ownership {
     }
 
     /** The size does not depend on the owners, so a grant cannot make the record too large. */
-    void write(GroupRecords.Output out, Collection<Share> shares) {
+    void write(RecordFields.Output out, Collection<Share> shares) {
         Map<Share, Integer> indexes = new HashMap<>();
         shares.forEach(share -> indexes.put(share, indexes.size()));
         out.bytes(ConsumerProtocol.encodeAssignment(slots.keySet()));
@@ -208,7 +208,7 @@ final class Ownership {
     }
 
     void read(ByteBuffer in, List<Share> shares) {
-        for (TopicPartition name : ConsumerProtocol.decodeAssignment(GroupRecords.bytes(in))) {
+        for (TopicPartition name : ConsumerProtocol.decodeAssignment(RecordFields.bytes(in))) {
             Slot slot = slots.computeIfAbsent(name, Slot::new);
             int owner = in.getInt();
             slot.owner = owner < 0 ? null : shares.get(owner);

@@ -55,15 +55,15 @@ final class Slot {
         return isRevoked ? null : owner;
     }
 
-    void write(GroupRecords.Output out) {
+    void write(RecordFields.Output out) {
         out.int32(epoch).int32(topicIdHash).flag(isRevoked).flag(isDropped).flag(isReplaced);
     }
 
     void read(ByteBuffer in) {
         epoch = in.getInt();
         topicIdHash = in.getInt();
-        isRevoked = GroupRecords.flag(in);
-        isDropped = GroupRecords.flag(in);
-        isReplaced = GroupRecords.flag(in);
+        isRevoked = RecordFields.flag(in);
+        isDropped = RecordFields.flag(in);
+        isReplaced = RecordFields.flag(in);
     }
 }

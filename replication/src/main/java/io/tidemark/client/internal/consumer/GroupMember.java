@@ -87,7 +87,6 @@ final class GroupMember {
     private Set<String> topics = Set.of();
     private String memberId = "";
     private int generation = -1;
-    private RebalanceMark mark = RebalanceMark.NONE;
     private boolean mustCheckCoverage;
     private boolean isInStep;
     private boolean hasReportedDenial;
@@ -136,7 +135,7 @@ final class GroupMember {
 
     void join(int number, Set<String> subscribed, RebalanceMark allowed) {
         join = number;
-        mark = allowed;
+        watched.allow(allowed);
         hasReportedDenial &= subscribed.equals(topics);
         topics = subscribed;
         warnAtNs = Deadlines.after(nowNs, WARN_NS);
@@ -240,7 +239,7 @@ final class GroupMember {
     }
 
     private void sendJoin() {
-        final byte[] subscription = watched.subscription(mark);
+        final byte[] subscription = watched.subscription();
         state = State.JOINING;
         call = requests.start(
                 new GroupRequest.Join(

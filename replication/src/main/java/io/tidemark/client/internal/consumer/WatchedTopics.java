@@ -30,6 +30,7 @@ final class WatchedTopics {
     private Set<String> topics = Set.of();
     private Set<String> denied = Set.of();
     private Set<String> readable = Set.of();
+    private RebalanceMark allowed = RebalanceMark.NONE;
     private int forcedRebalances;
     private Map<String, String> remembered = Map.of();
     private @Nullable MetadataSnapshot checked;
@@ -72,8 +73,13 @@ final class WatchedTopics {
     }
 
     /** With a hash of the metadata in the subscription, any member that sees new partitions causes a rebalance. */
-    byte[] subscription(RebalanceMark allowed) {
+    byte[] subscription() {
         return ConsumerProtocol.encodeSubscription(readable, remember() + forcedRebalances, allowed);
+    }
+
+    /** Sets the mark of the next subscriptions. */
+    void allow(RebalanceMark rebalances) {
+        allowed = rebalances;
     }
 
     /** Makes the next subscription differ from the last. */

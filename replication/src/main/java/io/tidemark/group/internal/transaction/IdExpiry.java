@@ -1,7 +1,7 @@
 package io.tidemark.group.internal.transaction;
 
 import io.tidemark.group.GroupLog;
-import io.tidemark.group.GroupRecords;
+import io.tidemark.group.RecordFields;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -31,7 +31,7 @@ final class IdExpiry {
     private final IdLog log;
     private final long expirationMs;
     private final long storeIntervalMs;
-    private final byte[] key = new GroupRecords.Output().int32(TYPE).toArray();
+    private final byte[] key = new RecordFields.Output().int32(TYPE).toArray();
     /** The oldest first. */
     private final List<Mark> marks = new ArrayList<>();
 
@@ -101,7 +101,7 @@ final class IdExpiry {
         while (isExpired(1, nowMs)) {
             marks.remove(0);
         }
-        GroupRecords.Output value = new GroupRecords.Output().int32(marks.size());
+        RecordFields.Output value = new RecordFields.Output().int32(marks.size());
         marks.forEach(mark -> value.int64(mark.endOffset).int64(nowMs - mark.atMs));
         log.append(List.of(new GroupLog.Entry(key, value.toArray())));
     }

@@ -1,7 +1,7 @@
 package io.tidemark.group.internal.transaction;
 
 import io.tidemark.group.GroupLog;
-import io.tidemark.group.GroupRecords;
+import io.tidemark.group.RecordFields;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.TransactionRef;
 import java.nio.BufferUnderflowException;
@@ -116,17 +116,17 @@ record TransactionRecord(
     }
 
     static byte[] key(String id) {
-        return new GroupRecords.Output().int32(TYPE).string(id).toArray();
+        return new RecordFields.Output().int32(TYPE).string(id).toArray();
     }
 
     /** Returns the transactional id, or null if the record is of another type. */
     static @Nullable String idOf(GroupLog.Entry entry) {
         ByteBuffer key = ByteBuffer.wrap(entry.key());
-        return key.getInt() == TYPE ? GroupRecords.string(key) : null;
+        return key.getInt() == TYPE ? RecordFields.string(key) : null;
     }
 
     GroupLog.Entry toEntry(String id) {
-        GroupRecords.Output value = new GroupRecords.Output()
+        RecordFields.Output value = new RecordFields.Output()
                 .int64(ref.producerId())
                 .int32(ref.epoch())
                 .int32(ref.number())
