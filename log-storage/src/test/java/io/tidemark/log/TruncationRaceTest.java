@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -15,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Maintenance runs the trim of a truncation at each step of the next truncation, or of a deletion. */
+/** Maintenance runs the trim of a truncation at each step of the next truncation, a deletion or an open. */
 class TruncationRaceTest {
     private static final Path DATA = Path.of("/data");
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
@@ -26,7 +27,7 @@ class TruncationRaceTest {
             .retentionAge(LogConfig.FOREVER)
             .build();
 
-    /** Runs an action after a chosen change of a directory. */
+    /** Runs an action after a chosen change of a directory, or a look at a file. */
     private static final class Steps extends ForwardingFileSystem {
         private int left = -1;
         private Runnable action = () -> {};
@@ -48,6 +49,19 @@ class TruncationRaceTest {
         }
 
         @Override
+        public long sizeOf(Path path) throws IOException {
+            final long size = super.sizeOf(path);
+            step();
+            return size;
+        }
+
+        @Override
+        public boolean exists(Path path) {
+            step();
+            return super.exists(path);
+        }
+
+        @Override
         public boolean delete(Path path) throws IOException {
             final boolean existed = super.delete(path);
             step();
@@ -64,7 +78,40 @@ class TruncationRaceTest {
     @ValueSource(ints = {0, 3, 6})
     void shouldKeepTheLaterChange(int end) {
         for (int step = 0; changeWithTrimAt(step, end); step++) {
-            assertTrue(step < 100);
+            assertTrue(step < 1000);
+        }
+    }
+
+    // With 60 records, the truncated segment has been closed, and has a summary.
+    @ParameterizedTest
+    @ValueSource(ints = {10, 60})
+    void shouldOpenALogWhoseTrimIsPending(int records) {
+        for (int step = 0; openWithTrimAt(step, records); step++) {
+            assertTrue(step < 1000);
+        }
+    }
+
+    private static boolean openWithTrimAt(int step, int records) {
+        final Steps disk = new Steps(new MemoryFileSystem(4096));
+        try (LogStore store = open(disk)) {
+            final Log log = store.openLog(ORDERS, TOPIC, CONFIG);
+            final var cleanup = log.core().owners().context().cleanup();
+            for (int i = 0; i < records; i++) {
+                log.append(new byte[100]);
+            }
+            log.flush();
+            try (LogSlice lease = new LogSlice()) {
+                assertTrue(log.read(0, 1024, 1, lease));
+                log.truncateTo(6);
+                log.append(new byte[100]);
+                log.close();
+            }
+            disk.action = () -> assertDoesNotThrow(() -> cleanup.run(DATA));
+            disk.left = step;
+            assertEquals(7, store.openLog(ORDERS, TOPIC, CONFIG).logEndOffset(), "step=" + step);
+            final boolean hasTrimmed = disk.left < 0;
+            disk.left = -1;
+            return hasTrimmed;
         }
     }
 

@@ -3,6 +3,7 @@ package io.tidemark.log.segment;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -56,6 +57,14 @@ public final class DeferredFileCleanup {
         if (isPending(file)) {
             add(file, List.of(), isLeased -> {});
         }
+    }
+
+    /** Does that for the segments of a log. */
+    public void cancelTrims(Path logDirectory) {
+        copyOfEntries().keySet().stream()
+                .filter(file -> file.startsWith(logDirectory))
+                .filter(file -> LogFile.SEGMENT.offsetOf(file.getFileName().toString()) >= 0)
+                .forEach(this::cancel);
     }
 
     /** Cancels a renamed file's action and moves its leases to the new name. */

@@ -162,6 +162,9 @@ public final class LogLoader {
             }
             view.retire();
         }
+        // A trim between the reads of a segment's size and of its marker would look like overlapping segments.
+        // Recovery schedules it again.
+        host.cleanup().cancelTrims(logDir.directory());
         layout.requireSupported(logDir.directory());
         ArchiveOpening.requireRestored(fileSystem, logDir.directory());
         return use == LogUse.REPLICA || storeMetadata.isBrokers()
