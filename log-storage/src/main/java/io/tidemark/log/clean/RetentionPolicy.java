@@ -24,8 +24,9 @@ public final class RetentionPolicy {
         }
         final int active = log.segmentCount() - 1;
         final boolean isDone = log.startOffset() >= log.endOffset() || isAged(log, active, rules.ageMaxMs(), nowMs);
-        final boolean rollsActive =
-                dropped == active && log.sizeBytes(active) > 0 && log.endOffset() <= limit && isDone;
+        // The size is read after the end offset, so it may include a first append that the offset lacks.
+        final boolean hasRecords = log.sizeBytes(active) > 0 && log.endOffset() > log.baseOffset(active);
+        final boolean rollsActive = dropped == active && hasRecords && log.endOffset() <= limit && isDone;
         return dropped == 0 && !rollsActive ? RetentionDecision.KEEP : new RetentionDecision(dropped, rollsActive);
     }
 

@@ -56,6 +56,12 @@ class RetentionPolicyTest {
         assertEquals(new Outcome(1, 100, false), decide(aged(0, 10, 70, 20, 90), 100, ALL, 100));
     }
 
+    @Test
+    void shouldNotRollAnEmptyLogWhoseFirstAppendOvertakesTheCheck() {
+        final LogFacts log = facts(List.of(new SegmentFacts(0, 256, 100)), 0, 0, ALL);
+        assertEquals(new Outcome(0, 0, false), decide(log, 50, ALL, 100));
+    }
+
     // ST-26: the last records of an idle log also expire.
     @Test
     void shouldRollTheActiveSegmentWhenItIsExpiredToo() {
