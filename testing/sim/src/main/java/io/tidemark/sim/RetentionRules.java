@@ -1,6 +1,7 @@
 package io.tidemark.sim;
 
 import io.tidemark.image.BrokerRegistration;
+import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
 import io.tidemark.log.ReplicaRetention.Ages;
 import io.tidemark.pipeline.LaneView.ReplicaView;
@@ -31,8 +32,11 @@ final class RetentionRules {
     private final Map<Long, Long> sentAtMs = new TreeMap<>();
     private final List<Deletion> deletions = new ArrayList<>();
 
-    /** The highest log end of a leader since the last loss, by the time when it was first seen. */
+    /** The highest log end of a leader since the last loss, by the time when it was reached. */
     private final NavigableMap<Long, Long> endsAtMs = new TreeMap<>();
+
+    /** By leader epoch since the last loss, when its leader was last seen. */
+    private final NavigableMap<Integer, Long> ledUntilMs = new TreeMap<>();
 
     /** By broker id, the offset below which that broker may lack records that others keep. */
     private final Map<Integer, Long> mayLackBelow = new TreeMap<>();
@@ -157,12 +161,31 @@ final class RetentionRules {
             deletions.removeIf(one -> one.request.isDone() && !one.request.isCompletedExceptionally());
             deletions.forEach(one -> allowDeletion(one.belowOffset));
             endsAtMs.clear();
+            ledUntilMs.clear();
             mayLackBelow.clear();
             highestLeaderStart = 0;
         }
         highestLeaderStart = Math.max(highestLeaderStart, leader.logStartOffset());
-        if (leader.logEndOffset() > endAt(nowMs())) {
-            endsAtMs.put(nowMs(), leader.logEndOffset());
+        if (ledUntilMs.put(leader.leaderEpoch(), nowMs()) == null) {
+            dateEarlierEpochs(leader);
+        }
+        onWritten(leader.logEndOffset(), nowMs());
+    }
+
+    /** A leader may append after its last check. Those records age from then, not from the next election. */
+    private void dateEarlierEpochs(ReplicaView leader) {
+        ledUntilMs.headMap(leader.leaderEpoch()).forEach((epoch, untilMs) -> {
+            EpochEnd end = leader.log().endOffsetForEpoch(epoch);
+            if (end.epoch() == epoch) {
+                onWritten(end.endOffset(), untilMs);
+            }
+        });
+    }
+
+    private void onWritten(long endOffset, long timeMs) {
+        if (endOffset > endAt(timeMs)) {
+            endsAtMs.tailMap(timeMs).values().removeIf(later -> later <= endOffset);
+            endsAtMs.put(timeMs, endOffset);
         }
     }
 
