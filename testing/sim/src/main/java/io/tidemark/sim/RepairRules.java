@@ -28,7 +28,7 @@ final class RepairRules {
     /** The brokers whose last registration a restore has removed from the store's counter. */
     private final Set<Integer> uncounted = new HashSet<>();
 
-    /** The brokers that have reported to the last repair, and have not registered since. */
+    /** The brokers that have not registered since the last repair. */
     private final Set<Integer> unaware = new HashSet<>();
 
     /** The losses that only an absent broker can reveal. */
@@ -104,9 +104,18 @@ final class RepairRules {
         return cluster.store().text("/brokers/checkpoints/" + broker.id).equals("0");
     }
 
-    /** Returns whether two brokers could repair the store without knowing the epochs of the last repair (R41). */
+    /** Returns whether some brokers could repair the store without knowing the epochs of the last repair (R41). */
     boolean mayRepeatEpochs() {
-        return unaware.size() > 1;
+        return unaware.size() > 1 || unaware.stream().anyMatch(this::canRepairAlone);
+    }
+
+    /** One replica can resume a partition whose min ISR is the number of its replicas (R38, R40). */
+    private boolean canRepairAlone(int broker) {
+        return oracle.models().values().stream()
+                .map(model -> model.record)
+                .anyMatch(state -> state != null
+                        && state.isHolder(broker)
+                        && state.minIsr() >= state.assignment().size());
     }
 
     /** Ends the sessions of all brokers, as a long outage does. */
@@ -200,8 +209,7 @@ final class RepairRules {
         }
         repairs++;
         isRolledBack = false;
-        unaware.clear();
-        cluster.brokers().stream().filter(broker -> !isAbsent(broker)).forEach(broker -> unaware.add(broker.id));
+        cluster.brokers().forEach(broker -> unaware.add(broker.id));
         cluster.world().trace().line("the store is repaired");
         oracle.sometimes().reached(REPAIRED);
         if (cluster.brokers().stream().anyMatch(this::isAbsent)) {

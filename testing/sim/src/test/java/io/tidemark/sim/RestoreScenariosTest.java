@@ -6,6 +6,7 @@ import static io.tidemark.sim.RestoreScenarios.restoreRunningCluster;
 import static io.tidemark.sim.RestoreScenarios.restoreStoppedCluster;
 import static io.tidemark.sim.RestoreScenarios.restoreWithNewDisk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -110,6 +111,26 @@ final class RestoreScenariosTest {
         scenario.awaitInSync(replaced, true);
         scenario.commit(5);
         assertEquals(-1, scenario.record().lossEpoch());
+    }
+
+    // R41, C-10: the absent broker could repair a second restore alone, so the random faults must wait for it.
+    @Test
+    void shouldExpectRepeatedEpochsFromAnAbsentBrokerThatCanRepairAlone(Scenario scenario) {
+        RepairRules repairs = scenario.cluster.oracle().repairs();
+        StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1"));
+        SimBroker absent = scenario.replica(0, scenario.leader());
+        scenario.kill(absent);
+        restoreRunningCluster(scenario, backup);
+        awaitRepair(scenario);
+        scenario.commit(5);
+        assertFalse(repairs.mayRepeatEpochs());
+
+        scenario.alter("min.isr", "3");
+        scenario.await("the new min ISR", () -> scenario.record().minIsr() == 3);
+        assertTrue(repairs.mayRepeatEpochs());
+
+        scenario.restart(absent);
+        assertFalse(repairs.mayRepeatEpochs());
     }
 
     /** Broker 1 writes the result. */
