@@ -13,7 +13,9 @@ import io.tidemark.wire.GroupRequest.Entry;
 import io.tidemark.wire.GroupRequest.Membership;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -36,7 +38,7 @@ abstract class MixedMember extends SimProcess {
     private boolean isAsking;
     private List<TopicPartition> owned = List.of();
     private List<TopicPartition> committed = List.of();
-    private long certainUntilNs;
+    private Map<SimMachine, Long> certainUntilNs = Map.of();
 
     MixedMember(MixedGroupWorkload workload, int number) {
         super(
@@ -62,8 +64,11 @@ abstract class MixedMember extends SimProcess {
         }
         if (commit.isDone() && !owned.isEmpty()) {
             List<TopicPartition> sent = owned;
-            // The other half allows for the drift of the brokers' clocks.
-            long untilNs = world.scheduler().nowNs() + SESSION.toNanos() / 2;
+            // A session runs on its coordinator's clock, which a fault can make several times too fast.
+            Map<SimMachine, Long> untilNs = new HashMap<>();
+            workload.cluster
+                    .brokers()
+                    .forEach(broker -> untilNs.put(broker.machine, clockNs(broker.machine) + SESSION.toNanos() / 2));
             commit = commit(sent).thenAccept(isStored -> {
                 if (isStored) {
                     committed = sent;
@@ -91,9 +96,13 @@ abstract class MixedMember extends SimProcess {
     }
 
     final List<TopicPartition> certainPartitions() {
-        return world.scheduler().nowNs() < certainUntilNs
+        return certainUntilNs.entrySet().stream().allMatch(until -> clockNs(until.getKey()) < until.getValue())
                 ? owned.stream().filter(committed::contains).toList()
                 : List.of();
+    }
+
+    private long clockNs(SimMachine host) {
+        return host.clockNs(world.scheduler().nowNs());
     }
 
     /** Sends a request, and loses some of the replies. The member is not polled meanwhile. */
