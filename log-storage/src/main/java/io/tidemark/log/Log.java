@@ -132,7 +132,7 @@ public final class Log implements AutoCloseable {
         flusher = core.flusher();
         retention = core.retention();
         ownership = core.ownership();
-        producers = new LogProducers(owners, reader, core.snapshots());
+        producers = new LogProducers(owners, reader, core.snapshots(), writes);
         replicaRetention = new ReplicaRetention(core);
         waitingAppends = new WaitingAppends(core);
     }

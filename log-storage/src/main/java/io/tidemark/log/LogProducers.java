@@ -9,15 +9,18 @@ import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogStatus;
+import io.tidemark.log.write.GuardedWrites;
 import io.tidemark.log.write.SnapshotFiles;
 import java.io.IOException;
+import java.util.Objects;
 import java.util.function.Consumer;
+import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Saves and restores the state of a log's idempotent producers. The caller maintains the producer table and schedules a
- * snapshot when one {@linkplain #isWantedAt is due} and before closing. A replay reads only the newest snapshot that
- * matches the log, and the batches after it.
+ * What a broker needs for the producers of a log, mainly to save and restore the state of the idempotent ones. The
+ * caller maintains the producer table and schedules a snapshot when one {@linkplain #isWantedAt is due} and before
+ * closing. A replay reads only the newest snapshot that matches the log, and the batches after it.
  *
  * <p>A snapshot that is missing, corrupt, from a divergent log or written by Kafka only causes more batches to be read.
  *
@@ -29,14 +32,26 @@ public final class LogProducers {
     private final LogSegments segments;
     private final LogReader reader;
     private final SnapshotFiles files;
+    private final GuardedWrites writes;
 
-    LogProducers(LogOwners owners, LogReader reader, SnapshotFiles files) {
+    LogProducers(LogOwners owners, LogReader reader, SnapshotFiles files, GuardedWrites writes) {
         context = owners.context();
         status = owners.status();
         segments = owners.segments();
 
         this.reader = reader;
         this.files = files;
+        this.writes = writes;
+    }
+
+    /**
+     * Like {@link Log#append(DirectBuffer, int, int, int, AppendRules)}, for a producer that has chosen the offsets.
+     * Some or all of the batch's offsets may have no record, as after a compaction.
+     *
+     * @return the base offset
+     */
+    public long appendWithGaps(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
+        return writes.appendWithGaps(batch, index, length, leaderEpoch, Objects.requireNonNull(rules, "rules"));
     }
 
     /**

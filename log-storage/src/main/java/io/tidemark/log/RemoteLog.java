@@ -133,6 +133,42 @@ public final class RemoteLog implements AutoCloseable {
         return findings.report(true);
     }
 
+    /**
+     * Downloads and checks the batches that overlap a range of offsets, and passes them to a handler in order. A batch
+     * that ends above {@code toOffset} is left out.
+     *
+     * @param toOffset exclusive; may be above the archive's end
+     * @throws OffsetOutOfRangeException if the writer's retention has passed an offset of the range
+     * @throws CorruptLogException if an object is missing or corrupt; the handler has the batches before it
+     */
+    public void forEachBatch(long fromOffset, long toOffset, BatchHandler handler) {
+        final Manifest manifest = manifest();
+        final RecordBatch batch = new RecordBatch();
+        try {
+            access.reader()
+                    .forEach(
+                            manifest,
+                            fromOffset,
+                            Math.min(toOffset, manifest.endOffset()),
+                            (buffer, index, size) -> handler.onBatch(batch.wrap(buffer, index, size)));
+        } catch (final IOException e) {
+            throw RemoteAccess.failed("the archive cannot be read", access.store(), e);
+        } finally {
+            batch.trim();
+        }
+    }
+
+    /**
+     * Returns the first offset whose record is not older than a timestamp, or {@link Log#NO_OFFSET}.
+     *
+     * @param timestamp milliseconds since the Unix epoch
+     * @throws CorruptLogException if an object that the search needs is missing or corrupt
+     */
+    public long offsetForTimestamp(long timestamp) {
+        final Manifest manifest = manifest();
+        return access.reader().offsetForTimestamp(manifest, 0, manifest.endOffset(), timestamp);
+    }
+
     /** See {@link Log#restore}. */
     public RemoteSummary restore(Path dir) {
         // A wrong location leaves no directory behind.

@@ -79,27 +79,30 @@ public final class BatchValidator {
                 : BatchDefect.BAD_CRC;
     }
 
-    /** Checks that a producer's batch has consecutive offsets and does not claim append time. */
-    public static BatchDefect checkNew(DirectBuffer buffer, int index) {
+    /** Checks that a producer's batch does not claim append time, and has a record at each offset if it must. */
+    public static BatchDefect checkNew(DirectBuffer buffer, int index, boolean allowsGaps) {
         final int count = BatchDescriptor.recordCount(buffer, index);
-        if (count < 1 || buffer.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN) != count - 1) {
+        if (!allowsGaps && buffer.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN) != count - 1) {
             return BatchDefect.BAD_COUNT;
         }
         return BatchDescriptor.isAppendTime(buffer, index) ? BatchDefect.BAD_TIMESTAMP_TYPE : BatchDefect.NONE;
     }
 
     /**
-     * Walks the uncompressed records of a batch that {@link #checkNew} has passed: each must fit, its offset delta must
-     * be its number, the largest timestamp must be the one that the header states, and together they must fill their
-     * place.
+     * Walks the uncompressed records of a batch that {@link #checkNew} has passed: each must fit, the offset deltas
+     * must rise within the batch's range, the largest timestamp must be the one that the header states, and together
+     * they must fill their place.
      */
     public static BatchDefect checkRecords(DirectBuffer batch, int index, int end, RecordFields record) {
         final int count = BatchDescriptor.recordCount(batch, index);
         final long baseTimestamp = batch.getLong(index + BatchDescriptor.BASE_TIMESTAMP, BIG_ENDIAN);
         long maxTimestamp = BatchDescriptor.NO_TIMESTAMP;
         int at = index + BatchDescriptor.HEADER_LENGTH;
+        final int gaps = batch.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, BIG_ENDIAN) - (count - 1);
         for (int number = 0; number < count; number++) {
-            final int next = record.read(batch, at, end, number, number);
+            // Without gaps, no record's limits depend on the record before it.
+            final int deltaMin = gaps == 0 || number == 0 ? number : record.offsetDelta() + 1;
+            final int next = record.read(batch, at, end, deltaMin, number + gaps);
             if (next < 0) {
                 return RecordFields.defectOf(next);
             }

@@ -19,6 +19,7 @@ public final class GuardedWrites {
     private final Runnable askOwner;
     private final WriterGuard guard;
     private final Write<DirectBuffer, AppendRules> appendBatch;
+    private final Write<DirectBuffer, AppendRules> appendWithGaps;
     private final Write<DirectBuffer, Void> appendReplicated;
     private final Write<byte[], byte[]> appendRecord;
     private final Write<BatchBuilder, Void> appendBuilt;
@@ -38,7 +39,9 @@ public final class GuardedWrites {
         final RecordAppender records = new RecordAppender(owners, appender);
         appendBatch = (batch, rules, epoch, index, length) -> rules == null
                 ? appender.append(Objects.requireNonNull(batch), index, length, (int) epoch)
-                : appender.append(Objects.requireNonNull(batch), index, length, (int) epoch, rules);
+                : appender.append(Objects.requireNonNull(batch), index, length, (int) epoch, rules, false);
+        appendWithGaps = (batch, rules, epoch, index, length) -> appender.append(
+                Objects.requireNonNull(batch), index, length, (int) epoch, Objects.requireNonNull(rules), true);
         appendReplicated = (batches, none, maxEpoch, index, length) ->
                 appender.appendReplicated(Objects.requireNonNull(batches), index, length, (int) maxEpoch);
         appendRecord = (key, value, expectedOffset, index, length) -> {
@@ -69,6 +72,10 @@ public final class GuardedWrites {
     /** Without rules, those of the log's configuration apply. */
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch, @Nullable AppendRules rules) {
         return guard.write(appendBatch, batch, rules, leaderEpoch, index, length);
+    }
+
+    public long appendWithGaps(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
+        return guard.write(appendWithGaps, batch, rules, leaderEpoch, index, length);
     }
 
     /** {@code NO_OFFSET} stands for any offset. */

@@ -171,7 +171,7 @@ public final class LogAppender {
     }
 
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
-        return append(batch, index, length, leaderEpoch, configuredRules());
+        return append(batch, index, length, leaderEpoch, configuredRules(), false);
     }
 
     /** Only the timestamp type changes when an open log is reconfigured. */
@@ -183,14 +183,15 @@ public final class LogAppender {
         return configured;
     }
 
-    public long append(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
+    public long append(
+            DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules, boolean allowsGaps) {
         status.requireWritable();
         BatchDefect defect = checked(batch, index, length, rules.batchBytesMax());
         if (defect == BatchDefect.NONE && BatchDescriptor.sizeInBytes(batch, index) != length) {
             defect = BatchDefect.BAD_LENGTH;
         }
         if (defect == BatchDefect.NONE) {
-            defect = BatchValidator.checkNew(batch, index);
+            defect = BatchValidator.checkNew(batch, index, allowsGaps);
         }
         if (defect == BatchDefect.NONE) {
             defect = checkRecords(batch, index, length);
@@ -268,7 +269,7 @@ public final class LogAppender {
     private long appendValid(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
         final long baseOffset = end();
         segments.remote().gate().require(baseOffset);
-        final long count = BatchDescriptor.recordCount(batch, index);
+        final long count = batch.getInt(index + BatchDescriptor.LAST_OFFSET_DELTA, ByteOrder.BIG_ENDIAN) + 1L;
         if (baseOffset > Long.MAX_VALUE - 1 - count) {
             throw rejected(BatchDefect.BAD_OFFSET, batch, index, length, rules.batchBytesMax());
         }

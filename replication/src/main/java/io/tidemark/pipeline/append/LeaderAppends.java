@@ -268,6 +268,13 @@ final class LeaderAppends {
     private long appendOrCorrect(ReplicationEvent event, LanePartition partition, TopicRules rules) {
         ProduceRequest request = event.produce;
         int epoch = partition.append.leaderEpoch();
+        // Each offset of a producer's batch has a sequence number, so only a batch without a producer may skip offsets.
+        if (request.expectedOffset() != ProduceRequest.ANY && batch.producerId() < 0) {
+            return partition
+                    .log
+                    .producers()
+                    .appendWithGaps(request.buffer(), request.index(), request.length(), epoch, rules.log());
+        }
         try {
             return partition.log.append(request.buffer(), request.index(), request.length(), epoch, rules.log());
         } catch (InvalidBatchException e) {

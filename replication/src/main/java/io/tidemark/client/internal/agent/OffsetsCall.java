@@ -66,7 +66,7 @@ public final class OffsetsCall extends Call<OffsetsCall.Offsets> {
         this(name, timestamp, NO_EPOCH, metadata, deadlineNs);
     }
 
-    OffsetsCall(TopicPartition name, long timestamp, int epoch, Metadata metadata, long deadlineNs) {
+    public OffsetsCall(TopicPartition name, long timestamp, int epoch, Metadata metadata, long deadlineNs) {
         super("offset lookup for " + name, deadlineNs);
         this.name = name;
         this.timestamp = timestamp;

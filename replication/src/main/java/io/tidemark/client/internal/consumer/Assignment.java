@@ -194,6 +194,19 @@ final class Assignment {
         move(partition, offset, topicId, true, true);
     }
 
+    /** Seeks to a position that an earlier reader has stored, and continues its check for missed tombstones. */
+    void resume(AssignedPartition partition, UUID topicId, long offset, int epoch, long safeBelow) {
+        partition.seen().useTopic(topicId);
+        partition.seen().truncate(0);
+        partition.seen().add(epoch, offset - 1, offset);
+        // Stopped, so that no read changes the check before the seek applies.
+        agent.execute(() -> {
+            partition.fetch.stop();
+            partition.fetch.tombstones.reset(safeBelow);
+        });
+        move(partition, offset, topicId, true, false);
+    }
+
     /** Discards what was fetched from this topic, and fetches it again. */
     void refetch(AssignedPartition partition, @Nullable UUID topicId) {
         final long offset = partition.position();

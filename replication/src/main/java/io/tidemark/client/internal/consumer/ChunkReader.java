@@ -102,7 +102,7 @@ final class ChunkReader {
         }
     }
 
-    private void remove(Iterator<FetchedChunk> queue, FetchedChunk chunk) {
+    void remove(Iterator<FetchedChunk> queue, FetchedChunk chunk) {
         queue.remove();
         final int before = chunk.source().fetch.chunks.getAndDecrement();
         chunk.release();

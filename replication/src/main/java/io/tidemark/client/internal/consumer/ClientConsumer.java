@@ -582,6 +582,11 @@ final class ClientConsumer implements Consumer {
         return barriers.isIdle() && (group == null || group.isIdle()) ? idleNs : Math.min(idleNs, ClientTask.TICK_NS);
     }
 
+    /** Returns a reader that takes the place of this consumer's polls. */
+    BatchReader batchReader() {
+        return new BatchReader(this, context, chunks, assignment, reader);
+    }
+
     Fetcher fetcher() {
         return fetcher;
     }
