@@ -44,6 +44,7 @@
     <module>extras/kafka</module>
     <module>extras/micrometer</module>
     <module>extras/remote-s3</module>
+    <module>extras/backup</module>
     <module>extras/jdbc</module>
     <module>extras/junit</module>
     <module>extras/statemachine</module>
@@ -232,6 +233,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-statemachine</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

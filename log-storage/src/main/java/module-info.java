@@ -1,4 +1,5 @@
 /** A segmented, memory-mapped commit log on one disk, in the batch format of Kafka. */
+@SuppressWarnings("module") // The backup is compiled later.
 module io.tidemark.log {
     requires transitive org.agrona;
     requires jdk.unsupported;
@@ -15,6 +16,14 @@ module io.tidemark.log {
     exports io.tidemark.log.retention;
     exports io.tidemark.log.setting;
     exports io.tidemark.log.thread;
+    exports io.tidemark.log.archive.upload to
+            io.tidemark.backup;
+    exports io.tidemark.log.codec to
+            io.tidemark.backup;
+    exports io.tidemark.log.format to
+            io.tidemark.backup;
+    exports io.tidemark.log.io.internal to
+            io.tidemark.backup;
 
     uses io.tidemark.log.io.ObjectStore.Provider;
 }

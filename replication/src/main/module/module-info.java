@@ -34,10 +34,14 @@ module tidemark.replication {
     // For the Kafka listener and the Spring Boot starter.
     exports io.tidemark.group to io.tidemark.kafka;
     exports io.tidemark.image to io.tidemark.kafka, io.tidemark.spring;
-    exports io.tidemark.text to io.tidemark.kafka, io.tidemark.spring;
+    exports io.tidemark.text to io.tidemark.backup, io.tidemark.kafka, io.tidemark.spring;
 
     // For the Spring Boot starter.
     exports io.tidemark.client.internal to io.tidemark.spring;
+
+    // For the backup.
+    exports io.tidemark.client.internal.agent to io.tidemark.backup;
+    exports io.tidemark.client.internal.consumer to io.tidemark.backup;
 
     uses io.tidemark.broker.internal.ProtocolListenerProvider;
 }

@@ -32,6 +32,7 @@ class ThreadArchitectureTest {
                 "coordination-zk",
                 "coordination-etcd",
                 "replication",
+                "extras/backup",
                 "extras/coordination-postgres",
                 "extras/kafka",
                 "extras/jdbc",

@@ -1,0 +1,238 @@
+package io.tidemark.backup;
+
+import io.tidemark.backup.internal.BackupStore;
+import io.tidemark.backup.internal.Verifier;
+import io.tidemark.backup.internal.Writer;
+import io.tidemark.backup.internal.WriterSettings;
+import io.tidemark.backup.internal.WriterThread;
+import io.tidemark.client.Client;
+import io.tidemark.log.RemoteLog;
+import io.tidemark.metrics.Metric;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Continuously copies the topics and the groups' offsets of a running cluster to a directory or an object store.
+ *
+ * <pre>{@code
+ * Backup backup = Backup.builder("s3://bucket/shop").start(client);
+ * }</pre>
+ *
+ * <p>The backup is an ordinary reader of the cluster, so no failure of it delays a producer or keeps records on a
+ * broker's disk. It logs a warning and tries again, and its {@link #age()} rises meanwhile.
+ *
+ * <p><b>Several instances.</b> Every instance of an application may start a backup with the same location. One of them
+ * writes. Another takes over within an interval after that one was closed. If the writer is killed, or cannot reach the
+ * store or the cluster, another takes over after about three intervals and a minute.
+ *
+ * <p><b>Several clusters.</b> Each cluster id has its own backup below the location, and a writer changes only that of
+ * its own cluster. A cluster that runs on copies of another's data directories has the same id, and needs another
+ * location.
+ *
+ * <p>Thread-safe.
+ */
+public final class Backup implements AutoCloseable {
+    private final WriterThread thread;
+
+    private Backup(WriterThread thread) {
+        this.thread = thread;
+    }
+
+    /**
+     * Begins to configure a backup.
+     *
+     * @param location a directory, or a URI such as {@code s3://bucket/prefix}, which needs {@code tidemark-remote-s3}
+     * @throws IllegalArgumentException if the location is malformed or holds credentials
+     */
+    public static Builder builder(String location) {
+        return new Builder(BackupStore.normalize(location));
+    }
+
+    /**
+     * Describes the backup of each cluster that has a restore point at a location. Downloads no records, and does not
+     * disturb a writer.
+     *
+     * @return at least one, with the latest restore point first
+     * @throws BackupException if the store cannot be read, or has no restore point
+     */
+    public static List<BackupDescription> describe(String location) {
+        try (BackupStore store = BackupStore.open(location)) {
+            return store.describe();
+        }
+    }
+
+    /**
+     * Downloads and checks every backup at a location. Does not disturb a writer.
+     *
+     * @param progress receives the progress of each cluster's backup in turn
+     * @throws BackupException if the store cannot be reached, or has no backup
+     */
+    public static List<BackupVerification> verify(String location, RemoteLog.Progress progress) {
+        try (BackupStore store = BackupStore.open(location)) {
+            return store.requireClusters().stream()
+                    .map(cluster -> Verifier.verify(store, cluster, progress))
+                    .toList();
+        }
+    }
+
+    /**
+     * Returns how far the backup is behind the cluster: it has everything that was committed longer ago. Until the
+     * first copy is complete, this is the time since that copy or this instance began. An instance that does not write
+     * learns of new restore points once an interval. Never blocks.
+     */
+    public Duration age() {
+        return thread.age();
+    }
+
+    /** Returns whether this instance writes the backup at the moment. */
+    public boolean isWriter() {
+        return thread.isWriter();
+    }
+
+    /** Returns {@link #age()} and {@link #isWriter()} as metrics. Never blocks. */
+    public List<Metric> metrics() {
+        return List.of(
+                gauge("backup.age.seconds", "How far the backup is behind the cluster", age().toSeconds()),
+                gauge("backup.writer", "1 while this instance writes the backup", isWriter() ? 1 : 0));
+    }
+
+    private static Metric gauge(String name, String help, long value) {
+        return new Metric(name, help, Metric.Type.GAUGE, Map.of(), value, null);
+    }
+
+    /**
+     * Stops without a further restore point, and lets another instance take over. Waits at most 10 seconds for the
+     * store. Does not close the client. Idempotent.
+     */
+    @Override
+    public void close() {
+        thread.close();
+    }
+
+    /** Configures a backup. Not thread-safe. */
+    public static final class Builder {
+        private static final Duration INTERVAL_MIN = Duration.ofMillis(100);
+        private static final Duration INTERVAL_MAX = Duration.ofDays(1);
+        private static final Duration KEEP_MAX = Duration.ofDays(36_500);
+
+        private final String location;
+        private final List<Pattern> excluded = new ArrayList<>();
+        private Duration interval = Duration.ofMinutes(1);
+        private @Nullable Duration keep;
+        private Path workDirectory = Path.of(System.getProperty("java.io.tmpdir"));
+        private boolean copiesAgain;
+        private RemoteLog.Progress progress = (doneBytes, totalBytes) -> {};
+        private Consumer<BackupDescription> onPoint = description -> {};
+
+        private Builder(String location) {
+            this.location = location;
+        }
+
+        /** Sets the time between restore points, from 100 ms to a day. The default is a minute. */
+        public Builder interval(Duration time) {
+            if (time.compareTo(INTERVAL_MIN) < 0 || time.compareTo(INTERVAL_MAX) > 0) {
+                throw new IllegalArgumentException(
+                        "the backup's interval is out of range: interval=" + time + "; choose 100 ms to a day");
+            }
+            interval = time;
+            return this;
+        }
+
+        /**
+         * Sets how long restore points are kept, up to 100 years. The last point always stays. The backup stores this
+         * value, and a writer without one uses the stored value. A new backup keeps its points for 7 days.
+         */
+        public Builder keep(Duration time) {
+            if (time.toSeconds() < 1 || time.compareTo(KEEP_MAX) > 0) {
+                throw new IllegalArgumentException(
+                        "the time to keep restore points is out of range: keep=" + time + "; choose 1 s to 100 years");
+            }
+            keep = time;
+            return this;
+        }
+
+        /**
+         * Leaves out the topics whose whole name matches a regular expression. Each call adds one.
+         *
+         * @throws IllegalArgumentException if the expression is malformed
+         */
+        public Builder exclude(String regex) {
+            excluded.add(WriterSettings.pattern(regex));
+            return this;
+        }
+
+        /**
+         * Sets the directory in which the writer keeps up to 256 MiB of records until they are uploaded. Nothing in it
+         * is needed after a restart, and several writers may share it. The default is {@code java.io.tmpdir}.
+         */
+        public Builder workDirectory(Path directory) {
+            workDirectory = Objects.requireNonNull(directory, "directory");
+            return this;
+        }
+
+        /**
+         * Makes the writer begin with a new copy of every partition, so that later restore points need none of the
+         * present objects. Use it after {@link Backup#verify} has found a problem.
+         */
+        public Builder copyAgain() {
+            copiesAgain = true;
+            return this;
+        }
+
+        /** Sets what receives the progress of copying, on the writer's thread. The total is an estimate. */
+        public Builder onProgress(RemoteLog.Progress listener) {
+            progress = Objects.requireNonNull(listener, "listener");
+            return this;
+        }
+
+        /** Sets what is told of each restore point that this instance has uploaded, on the writer's thread. */
+        public Builder onPoint(Consumer<BackupDescription> listener) {
+            onPoint = Objects.requireNonNull(listener, "listener");
+            return this;
+        }
+
+        /**
+         * Starts the backup on a thread of its own. Returns without contacting the store or the cluster.
+         *
+         * @param client needs the rights to read all topics and to describe all groups. The backup has only those that
+         *     the client may describe. It stops if the client is closed
+         * @throws IllegalArgumentException if no store on the class path supports the location
+         */
+        public Backup start(Client client) {
+            return new Backup(WriterThread.start(Objects.requireNonNull(client, "client"), settings()));
+        }
+
+        /**
+         * Brings the backup up to date on the calling thread. If another instance is writing, this call takes over, and
+         * that instance continues afterwards. A partition that makes no progress for an interval is left behind.
+         *
+         * @return the backup with its new restore point. It lacks something that was committed before the call if its
+         *     {@link BackupDescription#completeUpTo} is null or earlier than the call
+         * @throws BackupException if the store or the work directory fails, or another writer takes over
+         * @throws io.tidemark.client.TidemarkException if the cluster cannot be reached
+         */
+        public BackupDescription runOnce(Client client) throws InterruptedException {
+            return Writer.runOnce(Objects.requireNonNull(client, "client"), settings());
+        }
+
+        private WriterSettings settings() {
+            return new WriterSettings(
+                    location,
+                    interval,
+                    keep,
+                    List.copyOf(excluded),
+                    workDirectory,
+                    copiesAgain,
+                    progress,
+                    onPoint,
+                    System::currentTimeMillis);
+        }
+    }
+}

@@ -1,0 +1,209 @@
+package io.tidemark.backup;
+
+import io.tidemark.backup.internal.BackupStore;
+import io.tidemark.backup.internal.RestorePlan;
+import io.tidemark.backup.internal.RestoreRequest;
+import io.tidemark.backup.internal.RestoreRun;
+import io.tidemark.client.Client;
+import io.tidemark.log.RemoteLog;
+import io.tidemark.log.TopicPartition;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A checked plan to restore topics from a {@link Backup} into a running cluster, at their original offsets.
+ *
+ * <pre>{@code
+ * Restore.builder("s3://bucket/shop").topic("orders").plan(client).run();
+ * }</pre>
+ *
+ * <p>A restore writes only to a topic that is missing, has never had a record, or is its own unfinished work. It does
+ * not change the backup, whose writer may keep running. If it is interrupted, the same request continues it from the
+ * same restore point. The offsets of the group {@code tidemark-restore} mark the unfinished topics.
+ *
+ * <p>Aborted records and transaction markers become offsets without a record. Restored records belong to no producer or
+ * transaction. They keep their timestamps, whose type is then {@code CreateTime}.
+ *
+ * <p>Not thread-safe.
+ */
+public final class Restore {
+    /**
+     * A topic that is to be restored.
+     *
+     * @param name its name in the backup
+     * @param target its name in the cluster
+     * @param point the time of its restore point
+     * @param partitions its number of partitions
+     * @param offsets the distance from start to end offset, summed over the partitions; an upper bound of the records
+     * @param sizeBytes the size of its batches in the backup, which may include records that were deleted later
+     * @param isResumed whether an interrupted restore has already written a part of it
+     */
+    public record Topic(
+            String name,
+            String target,
+            Instant point,
+            int partitions,
+            long offsets,
+            long sizeBytes,
+            boolean isResumed) {}
+
+    /**
+     * What a run has done.
+     *
+     * @param records the number of records that this run has appended
+     * @param lost what it has left out because of {@link Builder#acceptLoss}; at most 1,000 ranges
+     */
+    public record Result(long records, List<Gap> lost) {}
+
+    private final Client client;
+    private final RestorePlan plan;
+    private final RemoteLog.Progress progress;
+
+    private Restore(Client client, RestorePlan plan, RemoteLog.Progress progress) {
+        this.client = client;
+        this.plan = plan;
+        this.progress = progress;
+    }
+
+    /**
+     * Begins to describe a restore. By default, it has all topics and groups of the last restore point.
+     *
+     * @param location what was passed to {@link Backup#builder}
+     * @throws IllegalArgumentException if the location is malformed or holds credentials
+     */
+    public static Builder builder(String location) {
+        return new Builder(BackupStore.normalize(location));
+    }
+
+    /** Returns the id of the cluster whose backup is restored. */
+    public String clusterId() {
+        return plan.clusterId();
+    }
+
+    /** Returns the topics, sorted by their name in the backup. */
+    public List<Topic> topics() {
+        return plan.topics();
+    }
+
+    /** Returns the groups that get their offsets in those topics back, sorted. */
+    public List<String> groups() {
+        return plan.groups();
+    }
+
+    /** Returns what the restore point has of those topics and groups only in an older state. */
+    public List<Behind> behind() {
+        return plan.behind();
+    }
+
+    /** Returns the offsets that the cluster had lost. Consumers of the restored topic are told of them too. */
+    public List<Gap> gaps() {
+        return plan.gaps();
+    }
+
+    /** Returns what else the user should know, such as an earlier topic of the same name. The wording may change. */
+    public List<String> notes() {
+        return plan.notes();
+    }
+
+    /**
+     * Restores the topics, and then their settings and the groups' offsets. Blocks until the cluster has committed all
+     * of it. After any failure, plan the same restore again to continue.
+     *
+     * @throws BackupException if the backup cannot be read, or a producer has written to a target
+     * @throws io.tidemark.client.TidemarkException if the cluster rejects a request, stores nothing of a partition for
+     *     two minutes, or the thread is interrupted
+     */
+    public Result run() {
+        return new RestoreRun(client, plan, progress).run();
+    }
+
+    /** Describes a restore. Not thread-safe. */
+    public static final class Builder {
+        private final String location;
+        private final Map<String, String> targets = new LinkedHashMap<>();
+        private @Nullable Instant until;
+        private String cluster = "";
+        private boolean skipsGroups;
+        private boolean acceptsLoss;
+        private RemoteLog.Progress progress = (doneBytes, totalBytes) -> {};
+
+        private Builder(String location) {
+            this.location = location;
+        }
+
+        /**
+         * Restores this topic instead of all. Each call adds one. Without {@link #until}, the topic comes from the last
+         * point that has it. If several topics had the name, that is the newest one that ever had a record.
+         */
+        public Builder topic(String name) {
+            return topic(name, name);
+        }
+
+        /** Like {@link #topic(String)}, under another name. The groups get no offsets in a renamed topic. */
+        public Builder topic(String name, String target) {
+            // The constructor validates a name.
+            final String source = new TopicPartition(name, 0).topic();
+            if (targets.containsKey(source) || targets.containsValue(new TopicPartition(target, 0).topic())) {
+                throw new IllegalArgumentException(
+                        "a topic is named twice: topic=" + name + ", target=" + target + "; name each once");
+            }
+            targets.put(source, target);
+            return this;
+        }
+
+        /** Restores the last point at or before a time. That is the writer's time, and not a timestamp of records. */
+        public Builder until(Instant time) {
+            until = Objects.requireNonNull(time, "time");
+            return this;
+        }
+
+        /**
+         * Chooses the backup of one cluster. That is needed only if several have records of the topics.
+         *
+         * @param id the cluster id, or a prefix that only it has
+         */
+        public Builder cluster(String id) {
+            cluster = Objects.requireNonNull(id, "id");
+            return this;
+        }
+
+        /** Leaves the groups' offsets alone. A running group may then read the restored topics from their start. */
+        public Builder skipGroups() {
+            skipsGroups = true;
+            return this;
+        }
+
+        /**
+         * Continues past missing or corrupt objects. The offsets of their records are marked as lost, so that a native
+         * consumer gets a {@code RecordsLostException} there. If a point itself is unreadable, an earlier one is used.
+         */
+        public Builder acceptLoss() {
+            acceptsLoss = true;
+            return this;
+        }
+
+        /** Sets what receives the progress of {@link Restore#run}, on the calling thread. */
+        public Builder onProgress(RemoteLog.Progress listener) {
+            progress = Objects.requireNonNull(listener, "listener");
+            return this;
+        }
+
+        /**
+         * Finds the restore point, and checks the cluster. Changes nothing.
+         *
+         * @param client needs all rights on the topics and on the group {@code tidemark-restore}, and the right to read
+         *     as each restored group
+         * @throws BackupException if the backup lacks the topics, a target has records, or a group has members
+         * @throws io.tidemark.client.TidemarkException if the cluster cannot be reached
+         */
+        public Restore plan(Client client) {
+            final RestoreRequest request =
+                    new RestoreRequest(location, Map.copyOf(targets), until, cluster, skipsGroups, acceptsLoss);
+            return new Restore(client, RestorePlan.of(Objects.requireNonNull(client, "client"), request), progress);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+package io.tidemark.backup.internal;
+
+import io.tidemark.wire.GroupOffset;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+
+/** One series of chunks in the journal, which cover a partition's offsets from its start to its end. */
+final class Copy {
+    private final long id;
+    private final long beganMs;
+    private long startOffset;
+    private long endOffset;
+    private int leaderEpoch = -1;
+    private long safeBelow = GroupOffset.UNCHECKED;
+    private long sizeBytes;
+    private boolean isBroken;
+
+    Copy(long id, long beganMs) {
+        this.id = id;
+        this.beganMs = beganMs;
+    }
+
+    /** Returns the journal's end offset when the copy began. Its chunks carry this number. */
+    long id() {
+        return id;
+    }
+
+    long beganMs() {
+        return beganMs;
+    }
+
+    long startOffset() {
+        return startOffset;
+    }
+
+    long endOffset() {
+        return endOffset;
+    }
+
+    /** Returns the leader epoch of the last batch, or -1. */
+    int leaderEpoch() {
+        return leaderEpoch;
+    }
+
+    /** Returns the state of the check for missed tombstones. */
+    long safeBelow() {
+        return safeBelow;
+    }
+
+    long sizeBytes() {
+        return sizeBytes;
+    }
+
+    /** Returns whether the partition no longer continues this copy, which then stays as it is. */
+    boolean isBroken() {
+        return isBroken;
+    }
+
+    /** Follows the partition's log start, which may have passed the copy's end. */
+    void raiseStart(long offset) {
+        startOffset = Math.max(startOffset, offset);
+        if (endOffset <= offset) {
+            endOffset = offset;
+            leaderEpoch = -1;
+            safeBelow = GroupOffset.UNCHECKED;
+        }
+    }
+
+    void onChunk(long toOffset, int epoch, int bytes) {
+        endOffset = toOffset;
+        leaderEpoch = epoch;
+        sizeBytes += bytes;
+    }
+
+    void onReadEnded(long newSafeBelow) {
+        safeBelow = newSafeBelow;
+    }
+
+    void markBroken() {
+        isBroken = true;
+    }
+
+    void write(DataOutput out) throws IOException {
+        out.writeLong(id);
+        out.writeLong(beganMs);
+        out.writeLong(startOffset);
+        out.writeLong(endOffset);
+        out.writeInt(leaderEpoch);
+        out.writeLong(safeBelow);
+        out.writeLong(sizeBytes);
+        out.writeBoolean(isBroken);
+    }
+
+    static Copy read(DataInput in) throws IOException {
+        final Copy copy = new Copy(in.readLong(), in.readLong());
+        copy.startOffset = in.readLong();
+        copy.endOffset = in.readLong();
+        copy.leaderEpoch = in.readInt();
+        copy.safeBelow = in.readLong();
+        copy.sizeBytes = in.readLong();
+        copy.isBroken = in.readBoolean();
+        return copy;
+    }
+}

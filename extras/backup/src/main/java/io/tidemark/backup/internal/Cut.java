@@ -1,0 +1,32 @@
+package io.tidemark.backup.internal;
+
+import io.tidemark.client.internal.agent.OffsetsCall;
+import io.tidemark.log.TopicPartition;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The offsets up to which a pass copies, with the groups' offsets that were committed before them.
+ *
+ * @param timeMs every record that was committed before this time is below the ends
+ * @param ends the partitions whose leaders have replied
+ * @param commits by topic id; null if they could not be read
+ * @param groupsProblem why they could not be read
+ */
+record Cut(
+        long timeMs,
+        Map<PartitionBackup, End> ends,
+        Set<TopicPartition> belowMinIsr,
+        @Nullable Map<UUID, List<TopicBackup.Commit>> commits,
+        String groupsProblem) {
+    /**
+     * The cut in one partition.
+     *
+     * @param before the bounds of the log before the first end of the cut was taken
+     * @param isConfirmed false if the offset may be below committed records
+     */
+    record End(OffsetsCall.Offsets before, long offset, boolean isConfirmed) {}
+}

@@ -1,0 +1,157 @@
+package io.tidemark.backup.internal;
+
+import io.tidemark.client.Admin;
+import io.tidemark.client.AuthorizationException;
+import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.agent.OffsetsCall;
+import io.tidemark.log.TopicPartition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Supplier;
+
+/**
+ * Takes one {@link Cut}, and updates the point's topics. The order of its requests is the rule:
+ *
+ * <ol>
+ *   <li>The log starts. Whatever let an application delete records, such as a snapshot, is then below the cut.
+ *   <li>The groups' offsets. Whatever a group wrote before it committed one is then below the cut.
+ *   <li>The topics once more, which shows those that were created or replaced during the second step.
+ *   <li>The ends.
+ * </ol>
+ */
+final class Cuts {
+    /** An estimate of the heap for a group's offset, without its metadata. */
+    private static final int COMMIT_BYTES = 64;
+
+    /** The writer holds the offsets of up to three cuts. */
+    private static final int HEAP_PART = 16;
+
+    private final Admin admin;
+    private final Leaders leaders;
+    private final Point point;
+    private final WriterSettings settings;
+    private final Supplier<Copy> newCopy;
+    private final Map<TopicPartition, PartitionBackup> partitions = new HashMap<>();
+    private final Map<PartitionBackup, OffsetsCall.Offsets> bounds = new HashMap<>();
+    private final Set<TopicPartition> belowMinIsr = new HashSet<>();
+
+    Cuts(Admin admin, Leaders leaders, Point point, WriterSettings settings, Supplier<Copy> newCopy) {
+        this.admin = admin;
+        this.leaders = leaders;
+        this.point = point;
+        this.settings = settings;
+        this.newCopy = newCopy;
+    }
+
+    /** Marks each partition that is not in the cut as behind. Call it once. */
+    Cut take() throws InterruptedException {
+        final long timeMs = settings.nowMs();
+        point.partitions().forEach(PartitionBackup::onNewCut);
+        followTopics();
+        Map<UUID, List<TopicBackup.Commit>> commits = null;
+        String groupsProblem = "";
+        try {
+            commits = readCommits();
+        } catch (ClientClosedException e) {
+            throw e;
+        } catch (TidemarkException | IllegalStateException e) {
+            groupsProblem = String.valueOf(e.getMessage());
+        }
+        followTopics();
+        final Map<TopicPartition, Long> offsets = leaders.ends(
+                bounds.keySet().stream().map(PartitionBackup::name).toList(), belowMinIsr, this::onFailure);
+        final Map<PartitionBackup, Cut.End> ends = new HashMap<>();
+        bounds.forEach((partition, before) -> {
+            final Long offset = offsets.get(partition.name());
+            ends.put(partition, new Cut.End(before, offset == null ? before.end() : offset, offset != null));
+        });
+        return new Cut(timeMs, ends, belowMinIsr, commits, groupsProblem);
+    }
+
+    /** Describes the topics, and reads the bounds of the partitions that this cut has not seen yet. */
+    private void followTopics() throws InterruptedException {
+        final List<TopicDescription> topics = admin.describeTopics().stream()
+                .filter(topic ->
+                        settings.includes(topic.name()) && !topic.partitions().isEmpty())
+                .toList();
+        point.follow(topics, newCopy);
+        bounds.keySet().removeIf(partition -> point.topic(partition.topicId()) == null);
+        belowMinIsr.clear();
+        final Map<TopicPartition, Integer> epochs = new HashMap<>();
+        for (TopicDescription topic : topics) {
+            final TopicBackup known = Objects.requireNonNull(point.topic(topic.topicId()));
+            for (PartitionDescription state : topic.partitions()) {
+                final PartitionBackup partition = known.partitions().get(state.partition());
+                if (state.isBelowMinIsr()) {
+                    belowMinIsr.add(partition.name());
+                }
+                if (partition.equals(partitions.put(partition.name(), partition))) {
+                    continue;
+                }
+                if (state.leader() < 0) {
+                    partition.markBehind(
+                            "offline" + (state.offlineReason().isEmpty() ? "" : ": ") + state.offlineReason());
+                } else {
+                    epochs.put(partition.name(), partition.copy().leaderEpoch());
+                }
+            }
+        }
+        leaders.bounds(epochs, this::onFailure).forEach((name, offsets) -> {
+            final PartitionBackup partition = Objects.requireNonNull(partitions.get(name));
+            if (offsets.topicId().equals(partition.topicId())) {
+                bounds.put(partition, offsets);
+            } else {
+                partition.markBehind("the topic was deleted and created again");
+            }
+        });
+    }
+
+    private void onFailure(TopicPartition name, TidemarkException failure) {
+        final PartitionBackup partition = Objects.requireNonNull(partitions.get(name));
+        partition.markBehind(String.valueOf(failure.getMessage()));
+        if (failure instanceof AuthorizationException) {
+            bounds.remove(partition);
+        }
+    }
+
+    private Map<UUID, List<TopicBackup.Commit>> readCommits() {
+        final Map<String, List<TopicBackup.Commit>> byName = new HashMap<>();
+        final Map<UUID, List<TopicBackup.Commit>> byId = new HashMap<>();
+        for (TopicBackup topic : point.topics()) {
+            final List<TopicBackup.Commit> commits = new ArrayList<>();
+            byName.put(topic.name(), commits);
+            byId.put(topic.id(), commits);
+        }
+        final long bytesMax = Runtime.getRuntime().maxMemory() / HEAP_PART;
+        long bytes = 0;
+        for (String group : admin.listConsumerGroups()) {
+            final Map<TopicPartition, OffsetAndMetadata> offsets =
+                    group.equals(RestoreMark.GROUP) ? Map.of() : admin.listConsumerGroupOffsets(group);
+            for (Map.Entry<TopicPartition, OffsetAndMetadata> entry : offsets.entrySet()) {
+                final List<TopicBackup.Commit> commits =
+                        byName.get(entry.getKey().topic());
+                final String metadata = entry.getValue().metadata();
+                if (commits != null) {
+                    commits.add(new TopicBackup.Commit(
+                            group, entry.getKey().partition(), entry.getValue().offset(), metadata));
+                    bytes += COMMIT_BYTES + metadata.length();
+                }
+            }
+            if (bytes > bytesMax) {
+                throw new IllegalStateException("the groups' offsets need more than a sixteenth of the heap: maxBytes="
+                        + bytesMax + "; give the backup's JVM a larger heap, or delete unused groups");
+            }
+        }
+        return byId;
+    }
+}

@@ -1,0 +1,141 @@
+package io.tidemark.backup.internal;
+
+import io.tidemark.client.Client;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IsolationLevel;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.OffsetsCall;
+import io.tidemark.client.internal.consumer.BatchReader;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ErrorCode;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+
+/** Asks the leaders of many partitions at once. A partition that fails or does not reply is left out of the result. */
+final class Leaders implements AutoCloseable {
+    private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
+
+    /** Each reply becomes one chunk, so this keeps the chunks below the size at which a small heap fragments. */
+    private static final int FETCH_BYTES = 384 << 10;
+
+    private final BatchReader reader;
+    private final ClientAgent.Context context;
+
+    Leaders(Client client) {
+        reader = openReader(client, IsolationLevel.READ_UNCOMMITTED);
+        context = reader.context();
+    }
+
+    static BatchReader openReader(Client client, IsolationLevel level) {
+        return BatchReader.open(
+                client,
+                ConsumerConfig.builder()
+                        .isolationLevel(level)
+                        .fetchMaxBytes(FETCH_BYTES)
+                        .build());
+    }
+
+    /**
+     * Returns the bounds of logs.
+     *
+     * @param epochs for each partition, the leader epoch whose end is wanted too, or -1
+     */
+    Map<TopicPartition, OffsetsCall.Offsets> bounds(
+            Map<TopicPartition, Integer> epochs, BiConsumer<TopicPartition, TidemarkException> onFailure)
+            throws InterruptedException {
+        final long deadlineNs = context.clock().nanoTime() + TIMEOUT_NS;
+        final Map<TopicPartition, OffsetsCall> calls = new HashMap<>();
+        final Map<TopicPartition, CompletableFuture<OffsetsCall.Offsets>> results = new HashMap<>();
+        epochs.forEach((name, epoch) -> {
+            final OffsetsCall call =
+                    new OffsetsCall(name, OffsetsCall.NO_TIMESTAMP, epoch, context.metadata(), deadlineNs);
+            calls.put(name, call);
+            results.put(name, call.result());
+        });
+        context.agent()
+                .execute(() -> calls.forEach((name, call) -> {
+                    context.metadata().add(name.topic());
+                    context.calls().add(call);
+                }));
+        final Map<TopicPartition, Integer> withoutEpochs = new HashMap<>();
+        // The calls time out first, and then say why.
+        final Map<TopicPartition, OffsetsCall.Offsets> found = await(results, 2 * TIMEOUT_NS, (name, failure) -> {
+            if (failure.reason() == ErrorCode.UNSUPPORTED_VERSION && epochs.getOrDefault(name, -1) >= 0) {
+                withoutEpochs.put(name, -1);
+            } else {
+                onFailure.accept(name, failure);
+            }
+        });
+        if (!withoutEpochs.isEmpty()) {
+            found.putAll(bounds(withoutEpochs, onFailure));
+        }
+        return found;
+    }
+
+    /**
+     * Returns end offsets above every record that was committed before the call. A partition that is below min ISR
+     * commits nothing, and confirms no barrier. Its high watermark stands in, as does that of a broker without barriers.
+     */
+    Map<TopicPartition, Long> ends(
+            Collection<TopicPartition> names,
+            Collection<TopicPartition> belowMinIsr,
+            BiConsumer<TopicPartition, TidemarkException> onFailure)
+            throws InterruptedException {
+        final Map<TopicPartition, Integer> unconfirmed = new HashMap<>();
+        final Map<TopicPartition, CompletableFuture<Long>> barriers = new HashMap<>();
+        for (TopicPartition name : names) {
+            if (belowMinIsr.contains(name)) {
+                unconfirmed.put(name, -1);
+            } else {
+                barriers.put(
+                        name, reader.consumer().readBarrierAsync(List.of(name)).thenApply(ends -> ends.get(name)));
+            }
+        }
+        final Map<TopicPartition, Long> ends = await(barriers, TIMEOUT_NS, (name, failure) -> {
+            if (failure.reason() == ErrorCode.UNSUPPORTED_VERSION) {
+                unconfirmed.put(name, -1);
+            } else {
+                onFailure.accept(name, failure);
+            }
+        });
+        bounds(unconfirmed, onFailure).forEach((name, offsets) -> ends.put(name, offsets.end()));
+        return ends;
+    }
+
+    private static <T> Map<TopicPartition, T> await(
+            Map<TopicPartition, CompletableFuture<T>> results,
+            long timeoutNs,
+            BiConsumer<TopicPartition, TidemarkException> onFailure)
+            throws InterruptedException {
+        final long deadlineNs = System.nanoTime() + timeoutNs;
+        final Map<TopicPartition, T> found = new HashMap<>();
+        for (Map.Entry<TopicPartition, CompletableFuture<T>> entry : results.entrySet()) {
+            try {
+                found.put(entry.getKey(), entry.getValue().get(deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS));
+            } catch (TimeoutException e) {
+                final String text = "the leader or an in-sync replica does not reply";
+                onFailure.accept(entry.getKey(), new TidemarkException(ErrorCode.REQUEST_TIMED_OUT, text, null));
+            } catch (ExecutionException e) {
+                onFailure.accept(
+                        entry.getKey(),
+                        e.getCause() instanceof TidemarkException failure
+                                ? failure
+                                : new TidemarkException(ErrorCode.INTERNAL, String.valueOf(e.getCause()), e));
+            }
+        }
+        return found;
+    }
+
+    @Override
+    public void close() {
+        reader.close();
+    }
+}

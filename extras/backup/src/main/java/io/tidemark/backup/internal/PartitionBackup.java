@@ -1,0 +1,173 @@
+package io.tidemark.backup.internal;
+
+import io.tidemark.backup.Behind;
+import io.tidemark.backup.Gap;
+import io.tidemark.log.RecordBatch;
+import io.tidemark.log.TopicPartition;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** What a point has of one partition. Compared by identity. */
+final class PartitionBackup {
+    static final String RECORDS_LOST = "the cluster has lost records that were already copied";
+
+    private static final int GAPS_MAX = 8;
+    private static final int REASON_LENGTH_MAX = 500;
+
+    private final TopicPartition name;
+    private final UUID topicId;
+    private final List<Gap> gaps = new ArrayList<>();
+    /** By producer id: the first offset of the transactions that continue after the cut. */
+    private final Map<Long, Long> omitted = new TreeMap<>();
+
+    private Copy copy;
+    private @Nullable Copy next;
+    private long completeMs;
+    private String reasonBehind = "";
+
+    PartitionBackup(TopicPartition name, UUID topicId, Copy copy, long completeMs) {
+        this.name = name;
+        this.topicId = topicId;
+        this.copy = copy;
+        this.completeMs = completeMs;
+    }
+
+    TopicPartition name() {
+        return name;
+    }
+
+    UUID topicId() {
+        return topicId;
+    }
+
+    /** Returns the copy that a restore uses. */
+    Copy copy() {
+        return copy;
+    }
+
+    /** Returns the copy that replaces it after catching up, if there is one. */
+    @Nullable
+    Copy next() {
+        return next;
+    }
+
+    /** Returns the time of the last cut that the copy has reached, or 0. */
+    long completeMs() {
+        return completeMs;
+    }
+
+    List<Gap> gaps() {
+        return gaps;
+    }
+
+    boolean isBehind() {
+        return !reasonBehind.isEmpty();
+    }
+
+    Behind behind() {
+        return new Behind(name, Point.instantOrNull(completeMs), reasonBehind);
+    }
+
+    /** Forgets what held only for the previous cut. */
+    void onNewCut() {
+        omitted.clear();
+        reasonBehind = copy.isBroken() ? reasonBehind : "";
+    }
+
+    /** Keeps the first reason of a cut. */
+    void markBehind(String reason) {
+        if (reasonBehind.isEmpty()) {
+            reasonBehind = reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX));
+        }
+    }
+
+    /** Ends a copy that the partition no longer continues. It stays in the points until a new one has caught up. */
+    void markBroken(Copy broken, String reason) {
+        broken.markBroken();
+        if (broken.equals(copy)) {
+            reasonBehind = "it is being copied again, because " + reason;
+        }
+    }
+
+    void onComplete(long cutMs) {
+        completeMs = cutMs;
+    }
+
+    void renew(Copy replacement) {
+        next = replacement;
+    }
+
+    void onRenewed(Copy replacement) {
+        copy = replacement;
+        next = null;
+        gaps.removeIf(gap -> gap.toOffset() <= copy.startOffset());
+    }
+
+    /** Follows the log start, and notes the records that it has passed since the backup began. */
+    void raiseStart(Copy of, long offset) {
+        if (of.equals(copy) && completeMs > 0 && of.endOffset() < offset) {
+            addGap(of.endOffset(), offset, Gap.Cause.DELETED_BEFORE_COPY);
+        }
+        of.raiseStart(offset);
+    }
+
+    void addGap(long fromOffset, long toOffset, Gap.Cause cause) {
+        // A partition that is trimmed often must not displace the report of a loss.
+        gaps.removeIf(
+                gap -> gap.cause() == cause && (cause == Gap.Cause.DELETED_BEFORE_COPY || gap.toOffset() == toOffset));
+        gaps.add(new Gap(name, fromOffset, toOffset, cause));
+        if (gaps.size() > GAPS_MAX) {
+            gaps.remove(0);
+        }
+    }
+
+    void omit(long producerId, long fromOffset) {
+        omitted.merge(producerId, fromOffset, Math::min);
+    }
+
+    boolean omits(RecordBatch batch) {
+        return batch.isTransactional()
+                && batch.baseOffset() >= omitted.getOrDefault(batch.producerId(), Long.MAX_VALUE);
+    }
+
+    void write(DataOutput out) throws IOException {
+        copy.write(out);
+        out.writeLong(completeMs);
+        out.writeUTF(reasonBehind);
+        out.writeBoolean(next != null);
+        if (next != null) {
+            next.write(out);
+        }
+        out.writeInt(gaps.size());
+        for (Gap gap : gaps) {
+            out.writeLong(gap.fromOffset());
+            out.writeLong(gap.toOffset());
+            out.writeUTF(gap.cause().name());
+        }
+        out.writeInt(omitted.size());
+        for (Map.Entry<Long, Long> entry : omitted.entrySet()) {
+            out.writeLong(entry.getKey());
+            out.writeLong(entry.getValue());
+        }
+    }
+
+    static PartitionBackup read(DataInput in, TopicPartition name, UUID topicId) throws IOException {
+        final PartitionBackup partition = new PartitionBackup(name, topicId, Copy.read(in), in.readLong());
+        partition.reasonBehind = in.readUTF();
+        partition.next = in.readBoolean() ? Copy.read(in) : null;
+        for (int left = in.readInt(); left > 0; left--) {
+            partition.gaps.add(new Gap(name, in.readLong(), in.readLong(), Gap.Cause.valueOf(in.readUTF())));
+        }
+        for (int left = in.readInt(); left > 0; left--) {
+            partition.omitted.put(in.readLong(), in.readLong());
+        }
+        return partition;
+    }
+}

@@ -1,0 +1,208 @@
+package io.tidemark.backup.internal;
+
+import io.tidemark.backup.BackupException;
+import io.tidemark.backup.Behind;
+import io.tidemark.backup.Gap;
+import io.tidemark.backup.Restore;
+import io.tidemark.client.Admin;
+import io.tidemark.client.Client;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.text.LogText;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** The topics and offsets that a request restores, after a check that this overwrites nothing. */
+public final class RestorePlan {
+    private final RestoreRequest request;
+    private final Selection selection;
+    /** The marks of this request, by target. */
+    private final Map<String, RestoreMark> marks;
+
+    private final Map<String, Map<TopicPartition, OffsetAndMetadata>> offsets = new TreeMap<>();
+    private final List<String> notes;
+
+    private RestorePlan(RestoreRequest request, Selection selection, Map<String, RestoreMark> marks) {
+        this.request = request;
+        this.selection = selection;
+        this.marks = marks;
+        this.notes = new ArrayList<>(selection.notes());
+        selection.picks().stream().filter(this::hasGroups).forEach(pick -> addOffsets(pick.topic()));
+    }
+
+    public static RestorePlan of(Client client, RestoreRequest request) {
+        final Map<String, RestoreMark> all = RestoreMark.readAll(client.admin());
+        final Map<String, String> sources = new HashMap<>();
+        request.targets().forEach((source, target) -> sources.put(target, source));
+        final Map<String, RestoreMark> own = new TreeMap<>(all);
+        own.entrySet()
+                .removeIf(entry -> !entry.getValue().clusterId().startsWith(request.cluster())
+                        || !entry.getValue()
+                                .options()
+                                .equals(request.optionsFor(sources.getOrDefault(entry.getKey(), ""))));
+        try (BackupStore store = BackupStore.open(request.location())) {
+            final RestorePlan plan = new RestorePlan(request, Selection.find(store, request, own), own);
+            plan.checkTopics(client, all);
+            plan.checkGroups(client.admin());
+            return plan;
+        }
+    }
+
+    private boolean hasGroups(Selection.Pick pick) {
+        return !request.skipsGroups() && pick.target().equals(pick.topic().name());
+    }
+
+    /** Keeps each offset within the restored log, so that no consumer resets its position and skips records. */
+    private void addOffsets(TopicBackup topic) {
+        for (TopicBackup.Commit commit : topic.commits()) {
+            if (commit.partition() < topic.partitions().size()) {
+                final PartitionBackup partition = topic.partitions().get(commit.partition());
+                final long offset = Math.max(
+                        partition.copy().startOffset(),
+                        Math.min(commit.offset(), partition.copy().endOffset()));
+                offsets.computeIfAbsent(commit.group(), group -> new HashMap<>())
+                        .put(partition.name(), new OffsetAndMetadata(offset, commit.metadata()));
+            }
+        }
+    }
+
+    private void checkTopics(Client client, Map<String, RestoreMark> allMarks) {
+        final Map<String, TopicDescription> existing = new HashMap<>();
+        client.admin().describeTopics().forEach(topic -> existing.put(topic.name(), topic));
+        final int brokers = client.admin().describeCluster().brokers().size();
+        final List<String> growing = new ArrayList<>();
+        final List<String> used = new ArrayList<>();
+        try (Targets targets = new Targets(client)) {
+            for (Selection.Pick pick : picks()) {
+                final TopicDescription topic = existing.get(pick.target());
+                if (topic == null) {
+                    if (pick.topic().config().replicas() > brokers) {
+                        growing.add(pick.target());
+                    }
+                } else if (!marks.containsKey(pick.target())
+                        && targets.ends(topic).values().stream().anyMatch(end -> end > 0)) {
+                    requireUnmarked(pick.target(), allMarks);
+                    used.add(pick.target());
+                } else {
+                    Targets.requireFits(topic, pick.topic());
+                }
+            }
+        }
+        if (!used.isEmpty()) {
+            throw new BackupException(
+                    "a restore does not overwrite topics that have had records: topics=" + Selection.shorten(used)
+                            + "; restore one under another name with --topic and --as, or stop their producers and"
+                            + " delete them first",
+                    null);
+        }
+        if (!growing.isEmpty()) {
+            notes.add("the cluster has too few brokers for the replicas of " + Selection.shorten(growing)
+                    + "; they start on the running brokers, and grow to three replicas as brokers join");
+        }
+    }
+
+    private static void requireUnmarked(String topic, Map<String, RestoreMark> allMarks) {
+        final RestoreMark other = allMarks.get(topic);
+        if (other != null) {
+            throw new BackupException(
+                    "the topic is the unfinished work of another restore: topic=" + topic + ", cluster="
+                            + LogText.escape(other.clusterId()) + ", restoring=" + LogText.escape(other.options())
+                            + "; run that restore again, or delete the topic",
+                    null);
+        }
+    }
+
+    private void checkGroups(Admin admin) {
+        final List<String> running = admin.listConsumerGroups().stream()
+                .filter(group -> offsets.containsKey(group)
+                        && !admin.describeConsumerGroup(group).members().isEmpty())
+                .map(LogText::escape)
+                .toList();
+        if (!running.isEmpty()) {
+            throw runningGroups(running);
+        }
+    }
+
+    static BackupException runningGroups(List<String> groups) {
+        return new BackupException(
+                "a restore does not overwrite the offsets of running groups: groups=" + Selection.shorten(groups)
+                        + "; stop their consumers, or add --skip-groups, after which they may read every restored"
+                        + " record again",
+                null);
+    }
+
+    RestoreRequest request() {
+        return request;
+    }
+
+    List<Selection.Pick> picks() {
+        return selection.picks();
+    }
+
+    /** Returns the offsets to commit, by group. */
+    Map<String, Map<TopicPartition, OffsetAndMetadata>> offsets() {
+        return offsets;
+    }
+
+    RestoreMark markOf(Selection.Pick pick) {
+        return new RestoreMark(
+                clusterId(),
+                pick.point().offset(),
+                request.optionsFor(pick.topic().name()));
+    }
+
+    public String clusterId() {
+        return selection.clusterId();
+    }
+
+    public List<Restore.Topic> topics() {
+        return picks().stream()
+                .map(pick -> new Restore.Topic(
+                        pick.topic().name(),
+                        pick.target(),
+                        Instant.ofEpochMilli(pick.point().timeMs()),
+                        pick.topic().partitions().size(),
+                        pick.topic().partitions().stream()
+                                .mapToLong(each ->
+                                        each.copy().endOffset() - each.copy().startOffset())
+                                .sum(),
+                        pick.topic().sizeBytes(),
+                        marks.containsKey(pick.target())))
+                .toList();
+    }
+
+    public List<String> groups() {
+        return List.copyOf(offsets.keySet());
+    }
+
+    private Stream<PartitionBackup> partitions() {
+        return picks().stream().flatMap(pick -> pick.topic().partitions().stream());
+    }
+
+    public List<Behind> behind() {
+        return Stream.concat(
+                        partitions().filter(PartitionBackup::isBehind).map(PartitionBackup::behind),
+                        picks().stream()
+                                .filter(this::hasGroups)
+                                .flatMap(pick -> pick.point().groupsBehind())
+                                .distinct())
+                .toList();
+    }
+
+    public List<Gap> gaps() {
+        return partitions()
+                .flatMap(partition -> partition.gaps().stream()
+                        .filter(gap -> gap.toOffset() > partition.copy().startOffset()))
+                .toList();
+    }
+
+    public List<String> notes() {
+        return List.copyOf(notes);
+    }
+}

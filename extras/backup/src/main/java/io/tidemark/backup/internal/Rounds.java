@@ -1,0 +1,189 @@
+package io.tidemark.backup.internal;
+
+import io.tidemark.client.Client;
+import io.tidemark.client.OffsetAndTimestamp;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Brings the state of a point up to date with the cluster, and replaces the copies that are old or broken. */
+final class Rounds {
+    /** After a longer pass, compaction may have removed a value whose successor is above the cut. */
+    private static final long SHORT_PASS_NS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int PASSES_MAX = 3;
+    private static final long PASS_NS_MIN = TimeUnit.SECONDS.toNanos(2);
+    private static final long SEARCH_NS_MIN = TimeUnit.SECONDS.toNanos(10);
+    private static final long RENEWAL_MS_MIN = TimeUnit.DAYS.toMillis(1);
+    private static final String BACKLOG = "it has a backlog";
+    private static final String OPEN_TRANSACTION = "it waits for an open transaction";
+
+    private final Client client;
+    private final Journal journal;
+    private final Point point;
+    private final WriterSettings settings;
+    private final CopyProgress progress;
+    /** The last cut. */
+    private @Nullable Cut cut;
+    /** The oldest cut that a partition has not reached. A long transaction or a backlog keeps it from each new one. */
+    private @Nullable Cut pending;
+
+    private boolean hasSeenTransactions;
+
+    Rounds(Client client, Journal journal, Point point, WriterSettings settings) {
+        this.client = client;
+        this.journal = journal;
+        this.point = point;
+        this.settings = settings;
+        this.progress = new CopyProgress(settings.progress());
+    }
+
+    private Copy newCopy() {
+        return new Copy(journal.endOffset(), settings.nowMs());
+    }
+
+    /** Copies up to a new cut, or until about a {@link System#nanoTime}. The point may then be appended. */
+    void catchUp(long deadlineNs) throws InterruptedException {
+        hasSeenTransactions = false;
+        try (Leaders leaders = new Leaders(client)) {
+            Cut last;
+            int passes = 0;
+            do {
+                last = new Cuts(client.admin(), leaders, point, settings, this::newCopy).take();
+                cut = last;
+            } while (pass(last, deadlineNs, ++passes == PASSES_MAX));
+            if (hasSeenTransactions) {
+                SplitTransactions.omit(client, leaders, point, last, settings, atLeast(SEARCH_NS_MIN, deadlineNs));
+            }
+        }
+    }
+
+    private static long atLeast(long durationNs, long deadlineNs) {
+        final long nowNs = System.nanoTime();
+        return nowNs + Math.max(durationNs, deadlineNs - nowNs);
+    }
+
+    /** Returns whether another pass should follow. */
+    private boolean pass(Cut to, long deadlineNs, boolean isLast) throws InterruptedException {
+        final List<Copier.Task> tasks = new ArrayList<>();
+        to.ends().forEach((partition, end) -> {
+            checkContinued(partition, end);
+            if (!partition.copy().isBroken()) {
+                partition.raiseStart(partition.copy(), end.before().start());
+                tasks.add(new Copier.Task(partition, partition.copy(), end.offset()));
+            }
+        });
+        final long startNs = System.nanoTime();
+        final Set<PartitionBackup> overtaken;
+        try (Copier copier = new Copier(client, journal, point.offset(), progress)) {
+            copier.copy(tasks, atLeast(Math.max(PASS_NS_MIN, settings.interval().toNanos() / 4), deadlineNs));
+            hasSeenTransactions |= copier.hasSeenTransactions();
+            overtaken = copier.overtaken();
+        }
+        // Whatever let the application delete them may be above the cut.
+        overtaken.forEach(partition -> partition.markBehind("records were deleted while they were copied"));
+        final boolean isReached = settle(to);
+        final boolean isShort = System.nanoTime() - startNs < SHORT_PASS_NS && overtaken.isEmpty();
+        return isReached && !isShort && !isLast;
+    }
+
+    /** Finds an unclean election also in a partition that has nothing new to read. */
+    private static void checkContinued(PartitionBackup partition, Cut.End end) {
+        final Copy copy = partition.copy();
+        final OffsetAndTimestamp epochEnd = end.before().found();
+        final boolean hasDiverged = epochEnd != null
+                && epochEnd.offset() < copy.endOffset()
+                && end.before().start() < copy.endOffset();
+        if (hasDiverged || (end.isConfirmed() && end.offset() < copy.endOffset())) {
+            partition.markBroken(copy, PartitionBackup.RECORDS_LOST);
+        }
+    }
+
+    /** Records which cuts the copies have reached. Returns whether all that can be read have reached this one. */
+    private boolean settle(Cut reached) {
+        final List<PartitionBackup> waiting = new ArrayList<>();
+        reached.ends().forEach((partition, end) -> {
+            if (!partition.isBehind() && partition.copy().endOffset() < end.offset()) {
+                waiting.add(partition);
+                final boolean isHeld =
+                        partition.copy().endOffset() >= end.before().stableEnd()
+                                && end.before().stableEnd() < end.before().end();
+                partition.markBehind(isHeld ? OPEN_TRANSACTION : BACKLOG);
+            }
+        });
+        if (pending != null && apply(pending, waiting)) {
+            pending = null;
+        }
+        final boolean isReached = apply(reached, waiting);
+        if (isReached) {
+            pending = null;
+        } else if (pending == null) {
+            pending = reached;
+        }
+        point.onCut(
+                reached.timeMs(),
+                reached.commits() == null ? reached.groupsProblem() : "they wait for the partitions that are behind");
+        return isReached;
+    }
+
+    /** Takes a cut's offsets of groups unless a waiting partition is below it, and returns whether none is. */
+    private boolean apply(Cut candidate, List<PartitionBackup> waiting) {
+        for (Map.Entry<PartitionBackup, Cut.End> entry : candidate.ends().entrySet()) {
+            final Copy copy = entry.getKey().copy();
+            if (entry.getValue().isConfirmed()
+                    && !copy.isBroken()
+                    && copy.endOffset() >= entry.getValue().offset()) {
+                entry.getKey().onComplete(candidate.timeMs());
+            }
+        }
+        for (PartitionBackup partition : waiting) {
+            final Cut.End end = candidate.ends().get(partition);
+            if (end != null && partition.copy().endOffset() < end.offset()) {
+                return false;
+            }
+        }
+        if (candidate.commits() != null) {
+            point.onGroups(candidate.timeMs(), candidate.commits());
+        }
+        return true;
+    }
+
+    /** Begins a new copy of each partition whose newest copy is broken, too old, or began below an offset. */
+    void planRenewals(long belowOffset) {
+        final long oldMs = settings.nowMs() - Math.max(RENEWAL_MS_MIN, point.keepMs());
+        for (PartitionBackup partition : point.partitions()) {
+            final Copy next = partition.next();
+            final Copy newest = next == null ? partition.copy() : next;
+            if (newest.isBroken() || newest.id() < belowOffset || (next == null && newest.beganMs() < oldMs)) {
+                partition.renew(newCopy());
+            }
+        }
+    }
+
+    /** Extends the new copies until about a {@link System#nanoTime}. Returns whether any has made progress. */
+    boolean renew(long deadlineNs) throws InterruptedException {
+        final List<Copier.Task> tasks = new ArrayList<>();
+        (cut == null ? Map.<PartitionBackup, Cut.End>of() : cut.ends()).forEach((partition, end) -> {
+            final Copy next = partition.next();
+            if (next != null) {
+                next.raiseStart(end.before().start());
+                final Copy old = partition.copy();
+                tasks.add(new Copier.Task(
+                        partition, next, old.isBroken() ? end.before().stableEnd() : old.endOffset()));
+            }
+        });
+        if (tasks.isEmpty()) {
+            return false;
+        }
+        final long journalEnd = journal.endOffset();
+        try (Copier copier = new Copier(client, journal, point.offset(), progress)) {
+            copier.copy(tasks, atLeast(Math.max(PASS_NS_MIN, settings.interval().toNanos() / 4), deadlineNs));
+        }
+        tasks.removeIf(task -> task.copy().isBroken() || task.copy().endOffset() < task.toOffset());
+        tasks.forEach(task -> task.partition().onRenewed(task.copy()));
+        return !tasks.isEmpty() || journal.endOffset() > journalEnd;
+    }
+}

@@ -1,0 +1,146 @@
+package io.tidemark.backup.internal;
+
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.log.TopicPartition;
+import java.io.DataInput;
+import java.io.DataOutput;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.UUID;
+
+/** What a point has of one topic. The groups' offsets belong to it, so that they stay with a deleted topic. */
+final class TopicBackup {
+    /** {@code replicas} is 0 for a topic that grows to three replicas. */
+    record Config(int replicas, int minIsr, NewTopic.Durability durability, Map<String, String> settings) {
+        static Config of(TopicDescription topic) {
+            final PartitionDescription first = topic.partitions().get(0);
+            final int replicas = first.assignment().size() - first.removing().size();
+            return new Config(topic.isGrowing() ? 0 : replicas, first.minIsr(), first.durability(), topic.settings());
+        }
+    }
+
+    /** A group's committed offset in one partition. */
+    record Commit(String group, int partition, long offset, String metadata) {}
+
+    private final String name;
+    private final UUID id;
+    private final List<PartitionBackup> partitions = new ArrayList<>();
+    private Config config;
+    private List<Commit> commits = List.of();
+    private boolean isInPoint;
+
+    TopicBackup(String name, UUID id, Config config) {
+        this.name = name;
+        this.id = id;
+        this.config = config;
+    }
+
+    String name() {
+        return name;
+    }
+
+    UUID id() {
+        return id;
+    }
+
+    Config config() {
+        return config;
+    }
+
+    void config(Config current) {
+        config = current;
+    }
+
+    List<PartitionBackup> partitions() {
+        return partitions;
+    }
+
+    void addPartition(Copy copy, long completeMs) {
+        partitions.add(new PartitionBackup(new TopicPartition(name, partitions.size()), id, copy, completeMs));
+    }
+
+    List<Commit> commits() {
+        return commits;
+    }
+
+    void commits(List<Commit> current) {
+        commits = current;
+    }
+
+    /** Returns whether an appended point has this topic. */
+    boolean isInPoint() {
+        return isInPoint;
+    }
+
+    void onInPoint() {
+        isInPoint = true;
+    }
+
+    boolean hadRecords() {
+        return partitions.stream().anyMatch(partition -> partition.copy().endOffset() > 0);
+    }
+
+    long sizeBytes() {
+        return partitions.stream()
+                .mapToLong(partition -> partition.copy().sizeBytes())
+                .sum();
+    }
+
+    /** Returns the first offset of the journal that may have a chunk of this topic. */
+    long firstNeeded() {
+        return partitions.stream()
+                .mapToLong(partition -> partition.copy().id())
+                .min()
+                .orElse(Long.MAX_VALUE);
+    }
+
+    void write(DataOutput out) throws IOException {
+        out.writeUTF(name);
+        out.writeLong(id.getMostSignificantBits());
+        out.writeLong(id.getLeastSignificantBits());
+        out.writeInt(config.settings().size());
+        for (Map.Entry<String, String> setting : config.settings().entrySet()) {
+            out.writeUTF(setting.getKey());
+            out.writeUTF(setting.getValue());
+        }
+        out.writeInt(config.replicas());
+        out.writeInt(config.minIsr());
+        out.writeUTF(config.durability().name());
+        out.writeInt(partitions.size());
+        for (PartitionBackup partition : partitions) {
+            partition.write(out);
+        }
+        out.writeInt(commits.size());
+        for (Commit commit : commits) {
+            out.writeUTF(commit.group());
+            out.writeInt(commit.partition());
+            out.writeLong(commit.offset());
+            out.writeUTF(commit.metadata());
+        }
+    }
+
+    static TopicBackup read(DataInput in) throws IOException {
+        final String name = in.readUTF();
+        final UUID id = new UUID(in.readLong(), in.readLong());
+        final Map<String, String> settings = new TreeMap<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            settings.put(in.readUTF(), in.readUTF());
+        }
+        final TopicBackup topic = new TopicBackup(
+                name, id, new Config(in.readInt(), in.readInt(), NewTopic.Durability.valueOf(in.readUTF()), settings));
+        final int partitionCount = in.readInt();
+        for (int number = 0; number < partitionCount; number++) {
+            topic.partitions.add(PartitionBackup.read(in, new TopicPartition(name, number), id));
+        }
+        topic.commits = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            topic.commits.add(new Commit(in.readUTF(), in.readInt(), in.readLong(), in.readUTF()));
+        }
+        return topic;
+    }
+}

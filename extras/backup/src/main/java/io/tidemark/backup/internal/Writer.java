@@ -1,0 +1,177 @@
+package io.tidemark.backup.internal;
+
+import io.tidemark.backup.BackupDescription;
+import io.tidemark.backup.BackupException;
+import io.tidemark.client.Client;
+import io.tidemark.log.DiskFullException;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.WriterFencedException;
+import java.util.HashMap;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The one writer of a cluster's journal, from its takeover until it closes or is fenced. */
+public final class Writer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Writer.class);
+
+    /** Expiry downloads a point, so it runs this often per {@code keep}: hourly, by default. */
+    private static final int EXPIRIES_PER_KEEP = 7 * 24;
+
+    private final BackupStore store;
+    private final String clusterId;
+    private final WriterSettings settings;
+    private final Journal journal;
+    private final Point point;
+    private final Rounds rounds;
+    private long expiredMs;
+
+    private Writer(
+            Client client, BackupStore store, String clusterId, WriterSettings settings, Journal journal, Point point) {
+        this.store = store;
+        this.clusterId = clusterId;
+        this.settings = settings;
+        this.journal = journal;
+        this.point = point;
+        this.rounds = new Rounds(client, journal, point, settings);
+    }
+
+    /** Fences the previous writer, and continues from the last point that can be read. */
+    static Writer takeOver(Client client, BackupStore store, String clusterId, WriterSettings settings)
+            throws InterruptedException {
+        final Journal journal = Journal.open(store, clusterId, settings);
+        try {
+            // The lease must reach the store before any long work.
+            journal.upload();
+            try (JournalReader reader = new JournalReader(store, clusterId)) {
+                final Point last = reader.last(true);
+                final Point point = last == null ? new Point(settings.nowMs()) : last;
+                point.continueAt(journal.endOffset(), settings);
+                return new Writer(client, store, clusterId, settings, journal, point);
+            }
+        } catch (InterruptedException | RuntimeException | Error e) {
+            journal.close();
+            throw e;
+        }
+    }
+
+    /** See {@code Backup.Builder.runOnce}. */
+    public static BackupDescription runOnce(Client client, WriterSettings settings) throws InterruptedException {
+        final long startMs = settings.nowMs();
+        try (BackupStore store = BackupStore.open(settings.location())) {
+            final String clusterId = client.admin().describeCluster().clusterId();
+            store.register(clusterId, true);
+            try (Writer writer = takeOver(client, store, clusterId, settings)) {
+                if (settings.copiesAgain()) {
+                    writer.copyAgain();
+                }
+                return writer.runUntilComplete(startMs);
+            }
+        } catch (StorageException e) {
+            throw explained(e, settings);
+        }
+    }
+
+    /** Replaces the advice of the log's error, which is for an application's own log. */
+    static BackupException explained(StorageException failure, WriterSettings settings) {
+        if (failure instanceof WriterFencedException) {
+            return new BackupException(
+                    "another writer has taken the backup over: location=" + settings.location()
+                            + "; run this again if that writer does not continue",
+                    failure);
+        }
+        final String advice = failure instanceof DiskFullException
+                ? "give the work directory 256 MiB of free space, or choose another: directory="
+                        + settings.workDirectory()
+                : "check that the store is reachable and writable, and has space";
+        return new BackupException(
+                "the backup cannot be written: " + JournalReader.problemOf(failure) + "; " + advice, failure);
+    }
+
+    private BackupDescription runUntilComplete(long startMs) throws InterruptedException {
+        while (true) {
+            final Map<PartitionBackup, Long> ends = new HashMap<>();
+            point.partitions().forEach(each -> ends.put(each, each.copy().endOffset()));
+            final BackupDescription description =
+                    round(System.nanoTime() + settings.interval().toNanos());
+            final boolean isCatchingUp = point.partitions().stream()
+                    .anyMatch(each -> each.completeMs() < startMs
+                            && each.copy().endOffset()
+                                    > ends.getOrDefault(each, each.copy().startOffset()));
+            if (!renew(System.nanoTime() + settings.interval().toNanos()) && !isCatchingUp) {
+                return description;
+            }
+        }
+    }
+
+    void copyAgain() {
+        rounds.planRenewals(journal.endOffset());
+    }
+
+    /** Copies until about a {@link System#nanoTime} at most, and uploads a point. */
+    BackupDescription round(long deadlineNs) throws InterruptedException {
+        // First, because a full store needs it, and a short run must leave the log time to delete the objects.
+        expire();
+        journal.upload();
+        final long damagedBelow = journal.damagedBelow();
+        if (damagedBelow > point.damagedBelow()) {
+            LOG.warn(
+                    "objects of the backup are missing or corrupt, so earlier restore points may lack records: "
+                            + "location={}; the partitions are copied again, and 'tidemark backup verify' has details",
+                    settings.location());
+            point.onDamage(damagedBelow);
+        }
+        rounds.catchUp(deadlineNs);
+        // No two points have the same time, so that each can be chosen.
+        final long nowMs = settings.nowMs();
+        journal.appendPoint(point, nowMs == point.timeMs() ? nowMs + 1 : nowMs);
+        journal.upload();
+        try (JournalReader reader = new JournalReader(store, clusterId)) {
+            final BackupDescription description = reader.describe(point);
+            settings.onPoint().accept(description);
+            return description;
+        }
+    }
+
+    /** Uses the time between two rounds for new copies. Returns whether they have made progress. */
+    boolean renew(long deadlineNs) throws InterruptedException {
+        rounds.planRenewals(point.damagedBelow());
+        return rounds.renew(deadlineNs);
+    }
+
+    /** Returns whether the store replies, and no longer has the journal. */
+    boolean hasLostJournal() {
+        try {
+            return !store.hasJournal(clusterId);
+        } catch (BackupException unreachable) {
+            return false;
+        }
+    }
+
+    long ageFromMs() {
+        return point.ageFromMs();
+    }
+
+    /** Deletes what only the points before the last one that is older than {@code keep} need. */
+    private void expire() {
+        final long nowMs = settings.nowMs();
+        if (point.offset() < 0 || Math.abs(nowMs - expiredMs) < point.keepMs() / EXPIRIES_PER_KEEP) {
+            return;
+        }
+        // A reader sees only uploaded points, so the last of those stays while the store is full.
+        try (JournalReader reader = new JournalReader(store, clusterId)) {
+            final Point oldest = reader.atTime(nowMs - point.keepMs(), true);
+            if (oldest != null) {
+                final long start = Math.min(oldest.firstNeeded(), point.firstNeeded());
+                journal.expire(start, oldest.timeMs());
+                point.onExpired(start, oldest.offset());
+            }
+        }
+        expiredMs = nowMs;
+    }
+
+    @Override
+    public void close() {
+        journal.close();
+    }
+}
