@@ -35,6 +35,10 @@
       <artifactId>tidemark-jdbc</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-backup</artifactId>
+    </dependency>
+    <dependency>
       <!-- Used only if the host has Micrometer. -->
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-micrometer</artifactId>
@@ -187,6 +191,12 @@
         <dependency>
           <groupId>org.springframework</groupId>
           <artifactId>spring-orm</artifactId>
+          <version>${spring6.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework</groupId>
+          <artifactId>spring-test</artifactId>
           <version>${spring6.version}</version>
           <scope>test</scope>
         </dependency>

@@ -48,7 +48,7 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
     /**
      * Creates a binder that registers one series of each name for every 64 KiB of the maximum heap.
      *
-     * @param source {@code broker::metrics} or {@code client::metrics}
+     * @param source such as {@code broker::metrics}, {@code client::metrics} or {@code backup::metrics}
      * @param tags added to every meter; they must differ between the brokers, and between the clients, of a registry
      * @param interval the time between snapshots
      */
@@ -60,7 +60,7 @@ public final class TidemarkMetrics implements MeterBinder, AutoCloseable {
     /**
      * Creates a binder with a limit on its meters.
      *
-     * @param source {@code broker::metrics} or {@code client::metrics}
+     * @param source such as {@code broker::metrics}, {@code client::metrics} or {@code backup::metrics}
      * @param tags added to every meter
      * @param interval the time between snapshots
      * @param seriesPerNameMax the gauge {@code tidemark.series.omitted} counts the series of a name beyond this number
