@@ -3,6 +3,7 @@ package io.tidemark.tools;
 import io.tidemark.client.Acks;
 import io.tidemark.tools.admin.ClusterCommand;
 import io.tidemark.tools.admin.TopicCommand;
+import io.tidemark.tools.backup.BackupCommand;
 import io.tidemark.tools.check.CoordinationCommand;
 import io.tidemark.tools.cli.Errors;
 import io.tidemark.tools.cli.Examples;
@@ -161,6 +162,7 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         commands.put("transaction", TransactionCommand::new);
         commands.put("cluster", ClusterCommand::new);
         commands.put("user", UserCommand::new);
+        commands.put("backup", BackupCommand::new);
         commands.put("produce", ProduceCommand::new);
         commands.put("consume", ConsumeCommand::new);
         commands.put("dead-letters", DeadLettersCommand::new);

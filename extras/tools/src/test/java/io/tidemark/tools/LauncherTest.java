@@ -31,6 +31,7 @@ class LauncherTest {
             "coordination-zk",
             "coordination-etcd",
             "replication",
+            "extras/backup",
             "extras/coordination-postgres",
             "extras/kafka",
             "extras/remote-s3",

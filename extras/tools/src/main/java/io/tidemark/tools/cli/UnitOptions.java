@@ -2,11 +2,15 @@ package io.tidemark.tools.cli;
 
 import io.tidemark.text.Unit;
 import java.math.BigDecimal;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.function.Supplier;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Converters for options that take a plain number or one with a {@link Unit}. Each is named after its result. */
+/** Converters for options that take a time, or a number that may have a {@link Unit}. */
 public final class UnitOptions {
     private static final int YEARS_MAX = 100;
     private static final BigDecimal HOURS_MAX = BigDecimal.valueOf(YEARS_MAX * 366 * 24);
@@ -45,11 +49,35 @@ public final class UnitOptions {
         }
     }
 
+    /** A duration that names its unit, for an option where a plain number could be mistaken for days or minutes. */
+    public static final class WithUnit implements ITypeConverter<Duration> {
+        @Override
+        public Duration convert(String text) {
+            if (!text.matches(".*[A-Za-z] *") || text.endsWith("Infinity")) {
+                throw new TypeConversionException("'" + text + "' must have a unit, such as 30s, 10m, 12h or 7d");
+            }
+            return explained(text, () -> Duration.ofMillis(Math.round(time(Unit.MILLISECONDS, text))));
+        }
+    }
+
     /** A size below 2 GiB. */
     public static final class Bytes implements ITypeConverter<Integer> {
         @Override
         public Integer convert(String text) {
             return explained(text, () -> integer(Unit.BYTES, text));
+        }
+    }
+
+    /** A time with its offset from UTC. */
+    public static final class Time implements ITypeConverter<Instant> {
+        @Override
+        public Instant convert(String text) {
+            try {
+                return Instant.ofEpochMilli(
+                        OffsetDateTime.parse(text).toInstant().toEpochMilli());
+            } catch (DateTimeParseException | ArithmeticException e) {
+                throw new TypeConversionException("'" + text + "' must be a time such as 2026-01-31T08:00:00Z");
+            }
         }
     }
 

@@ -9,12 +9,11 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.JsonText;
 import io.tidemark.tools.cli.TextFiles;
+import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.OffsetDateTime;
-import java.time.format.DateTimeParseException;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +63,7 @@ final class RemoteRestoreCommand extends ArchiveCommand {
     @Option(
             names = "--until-time",
             paramLabel = "TIME",
-            converter = Time.class,
+            converter = UnitOptions.Time.class,
             description = "Copy up to the first record after this time, such as 2026-01-31T08:00:00Z.")
     private @Nullable Instant untilTime;
 
@@ -196,19 +195,6 @@ final class RemoteRestoreCommand extends ArchiveCommand {
                 throw new TypeConversionException("it must be a local directory, not a URI; the archive comes first");
             }
             return TextFiles.path(text);
-        }
-    }
-
-    /** A time with its offset from UTC. */
-    static final class Time implements ITypeConverter<Instant> {
-        @Override
-        public Instant convert(String text) {
-            try {
-                return Instant.ofEpochMilli(
-                        OffsetDateTime.parse(text).toInstant().toEpochMilli());
-            } catch (DateTimeParseException | ArithmeticException e) {
-                throw new TypeConversionException("'" + text + "' must be a time such as 2026-01-31T08:00:00Z");
-            }
         }
     }
 }

@@ -2,6 +2,7 @@ package io.tidemark.tools.system;
 
 import io.tidemark.coordination.spi.DurableFiles;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.concurrent.TimeUnit;
@@ -9,7 +10,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** The monotonic clock and timed waits. Thread-safe. */
+/** The clocks and timed waits. Thread-safe. */
 public final class Machine {
     private static final long POLL_INTERVAL_NS = 1_000_000;
 
@@ -21,6 +22,11 @@ public final class Machine {
 
     public static long nanoTime() {
         return System.nanoTime();
+    }
+
+    /** Returns the time of the wall clock, in whole milliseconds. */
+    public static Instant now() {
+        return Instant.ofEpochMilli(System.currentTimeMillis());
     }
 
     public static LocalTime timeOfDay() {

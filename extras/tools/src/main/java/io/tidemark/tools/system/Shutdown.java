@@ -27,6 +27,20 @@ public final class Shutdown implements AutoCloseable {
         return self[0];
     }
 
+    /** Like {@link #graceful} and {@link #hold}, but a signal also interrupts the calling thread. */
+    public static Shutdown interrupting(Duration grace) {
+        Thread caller = Thread.currentThread();
+        Shutdown[] self = new Shutdown[1];
+        self[0] = new Shutdown(() -> {
+            self[0].request();
+            caller.interrupt();
+            self[0].requestAndWait(grace);
+        });
+        self[0].hold();
+        Runtime.getRuntime().addShutdownHook(self[0].hook);
+        return self[0];
+    }
+
     /** Registers an action to run on a signal. It must be fast, and safe to run while other threads are active. */
     public static Shutdown onSignal(Runnable action) {
         Shutdown shutdown = new Shutdown(action);

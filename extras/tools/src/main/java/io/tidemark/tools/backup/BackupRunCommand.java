@@ -1,0 +1,165 @@
+package io.tidemark.tools.backup;
+
+import io.tidemark.backup.Backup;
+import io.tidemark.backup.BackupDescription;
+import io.tidemark.backup.BackupException;
+import io.tidemark.client.Client;
+import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.TidemarkException;
+import io.tidemark.log.WriterFencedException;
+import io.tidemark.text.LogText;
+import io.tidemark.tools.cli.ClusterOptions;
+import io.tidemark.tools.cli.UnitOptions;
+import io.tidemark.tools.system.CommandFailure;
+import io.tidemark.tools.system.Machine;
+import io.tidemark.tools.system.Shutdown;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.BlockingQueue;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code tidemark backup run}: backs up a cluster continuously, or once. */
+@Command(
+        name = "run",
+        description = {
+            "Backs up the topics and the groups' offsets of a running cluster, until it is stopped.",
+            "Continues the cluster's backup at the location, and takes it over from any other writer. Prints a line "
+                    + "for each restore point. After the first, it outlasts failures of the store and the cluster, "
+                    + "and logs a warning for them.",
+            "With --once, exit code 1 when the backup lacks something that was committed before the command began."
+        })
+final class BackupRunCommand extends LocationCommand {
+    /** Covers the close of the backup and of the client. */
+    private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(20);
+
+    @Mixin
+    private ClusterOptions cluster = new ClusterOptions();
+
+    @Option(names = "--once", description = "Bring the backup up to date, print its state and exit.")
+    private boolean once;
+
+    @Option(
+            names = "--interval",
+            paramLabel = "SECONDS",
+            converter = UnitOptions.Seconds.class,
+            description = "The time between restore points, such as 30 or 5m (default: 1m). With --once, how long to "
+                    + "wait for a partition that makes no progress.")
+    private @Nullable Double intervalSeconds;
+
+    @Option(
+            names = "--keep",
+            paramLabel = "DURATION",
+            converter = UnitOptions.WithUnit.class,
+            description = "How long to keep restore points, such as 12h or 30d (default: the value that the backup "
+                    + "has stored, or 7d for a new one).")
+    private @Nullable Duration keep;
+
+    @Option(
+            names = "--exclude",
+            paramLabel = "REGEX",
+            description = "Leave out the topics whose whole name matches. May be repeated.")
+    private List<String> excluded = new ArrayList<>();
+
+    @Option(
+            names = "--work-dir",
+            paramLabel = "DIR",
+            description = "Where up to 256 MiB of records wait for their upload (default: the temporary directory).")
+    private @Nullable Path workDirectory;
+
+    @Option(
+            names = "--full",
+            description = "Begin with a new copy of every partition, so that later restore points need none of the "
+                    + "present objects.")
+    private boolean full;
+
+    @Override
+    public Integer call() throws InterruptedException {
+        Instant start = Machine.now();
+        Backup.Builder first = checked(() -> builder(full)).onProgress(new ProgressLines(err(), "copied"));
+        // A signal lets the writer give up its lease and delete its local files.
+        try (Shutdown shutdown = Shutdown.interrupting(SHUTDOWN_GRACE);
+                Client client = cluster.connect()) {
+            try {
+                if (once) {
+                    report(first.runOnce(client), start);
+                } else {
+                    boolean isDone = tryFirst(first.onPoint(this::printPoint), client);
+                    runUntilStopped(builder(full && !isDone).onPoint(this::printPoint), client);
+                }
+            } catch (InterruptedException | RuntimeException e) {
+                if (!shutdown.isRequested()) {
+                    throw e;
+                }
+            }
+        }
+        return 0;
+    }
+
+    private Backup.Builder builder(boolean copiesAgain) {
+        Backup.Builder builder = Backup.builder(location());
+        if (intervalSeconds != null) {
+            builder.interval(Duration.ofMillis(Math.round(intervalSeconds * 1000)));
+        }
+        if (keep != null) {
+            builder.keep(keep);
+        }
+        if (workDirectory != null) {
+            builder.workDirectory(workDirectory);
+        }
+        excluded.forEach(builder::exclude);
+        return copiesAgain ? builder.copyAgain() : builder;
+    }
+
+    private void report(BackupDescription backup, Instant start) {
+        print(json -> BackupJson.write(json, backup), rows -> rows.addBackup(backup));
+        Instant complete = backup.completeUpTo();
+        if (complete == null || complete.isBefore(start)) {
+            throw new CommandFailure("the new restore point is incomplete" + Rows.firstBehind(backup)
+                    + "; it has everything else, so remove the cause and run this again");
+        }
+    }
+
+    /** Fails at once for a wrong location or missing rights, and needs no lease to end. Returns whether it finished. */
+    private boolean tryFirst(Backup.Builder builder, Client client) throws InterruptedException {
+        try {
+            var unused = builder.runOnce(client);
+            return true;
+        } catch (BackupException e) {
+            if (!(e.getCause() instanceof WriterFencedException)) {
+                throw e;
+            }
+            err().println("another writer has taken the backup over; this one continues when that one stops");
+        } catch (TidemarkException e) {
+            if (!e.retriable() || e instanceof ClientClosedException) {
+                throw e;
+            }
+            err().println("the backup has failed, and tries again: "
+                    + LogText.escapeWhole(String.valueOf(e.getMessage())));
+        }
+        return false;
+    }
+
+    private static void runUntilStopped(Backup.Builder builder, Client client) throws InterruptedException {
+        BlockingQueue<ClientClosedException> failures = new ArrayBlockingQueue<>(1);
+        client.onFailure(failures::add);
+        Backup backup = builder.start(client);
+        try (backup) {
+            ClientClosedException failure = failures.take();
+            throw new CommandFailure(
+                    "the backup has stopped, because its client has failed: cause=" + failure.getCause()
+                            + "; start it again",
+                    failure);
+        }
+    }
+
+    private void printPoint(BackupDescription backup) {
+        print(json -> BackupJson.write(json, backup), rows -> rows.addPoint(backup));
+    }
+}
