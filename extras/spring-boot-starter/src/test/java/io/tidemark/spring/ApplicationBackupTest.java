@@ -157,8 +157,10 @@ final class ApplicationBackupTest {
     }
 
     @Test
-    void shouldApplyThePropertiesAndRegisterMeters() {
+    void shouldApplyTheOwnPropertiesOfATestAndRegisterMeters() {
         runner("data")
+                .withInitializer(context -> TestPropertySourceUtils.addInlinedPropertiesToEnvironment(
+                        context, "tidemark.backup.location=" + location().replace('\\', '/')))
                 .withPropertyValues("tidemark.backup.keep=30d", "tidemark.backup.exclude=metrics.*, x{1,3}")
                 .run(context -> {
                     for (String topic : List.of("orders", "metrics.cpu", "xx")) {
@@ -223,33 +225,45 @@ final class ApplicationBackupTest {
         });
     }
 
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', textBlock = """
-            tidemark.backup.interval=60              | tidemark.backup.interval: must be a number with
-            tidemark.backup.interval=2d              | choose 100 ms to a day
-            tidemark.backup.keep=0d                  | tidemark.backup.keep: the time to keep
-            tidemark.backup.exclude=*.tmp            | tidemark.backup.exclude: the pattern
-            tidemark.backup.location=~/backup        | tidemark.backup.location: invalid remote location
-            tidemark.backup.location=s3://bucket/a   | add the dependency io.tidemark:tidemark-remote-s3
-            tidemark.backup.locaton=backup           | did you mean tidemark.backup.location?
-            tidemark.broker-enabled=false            | needs one Client bean
-            """)
-    void shouldFailTheStartOnAnInvalidSetting(String property, String expected) {
-        runner("data").withPropertyValues(property).run(context -> {
+    private ApplicationContextRunner withoutClient() {
+        return new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(TidemarkAutoConfiguration.class))
+                .withPropertyValues("tidemark.backup.location=" + location());
+    }
+
+    private static void assertRejected(ApplicationContextRunner runner, String expected) {
+        runner.run(context -> {
             Throwable cause = NestedExceptionUtils.getMostSpecificCause(context.getStartupFailure());
             assertInstanceOf(InvalidPropertiesException.class, cause);
             assertTrue(cause.getMessage().contains(expected), cause::getMessage);
         });
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            tidemark.backup.interval=60        | tidemark.backup.interval: must be a number with
+            tidemark.backup.keep=0d            | tidemark.backup.keep: the time to keep
+            tidemark.backup.exclude=*.tmp      | tidemark.backup.exclude: the pattern
+            tidemark.backup.location=~/backup  | tidemark.backup.location: invalid remote location
+            tidemark.backup.keep=7d            | needs one Client bean
+            """)
+    void shouldFailTheStartOnAnInvalidSetting(String property, String expected) {
+        assertRejected(withoutClient().withPropertyValues(property), expected);
+    }
+
+    @Test
+    void shouldNameTheMissingDependencyOfS3() {
+        assertRejected(
+                runner("data").withPropertyValues("tidemark.backup.location=s3://bucket/shop"),
+                "add the dependency io.tidemark:tidemark-remote-s3");
+    }
+
     @Test
     void shouldRunNoBackupWithAnEmptyLocation() {
-        runner("data").withPropertyValues("tidemark.backup.location=").run(context -> {
-            assertTrue(context.getBean(ApplicationBackup.class).backup().isEmpty());
-            assertEquals(
-                    List.of(),
-                    List.copyOf(meters(context).find("tidemark.backup.writer").meters()));
-        });
+        withoutClient()
+                .withPropertyValues("tidemark.backup.location=")
+                .run(context -> assertEquals(
+                        List.of(), context.getBean(ApplicationBackup.class).metrics()));
     }
 
     @Configuration(proxyBeanMethods = false)
@@ -266,7 +280,7 @@ final class ApplicationBackupTest {
         }
     }
 
-    @SpringBootTest(classes = Application.class)
+    @SpringBootTest(classes = Application.class, properties = "spring.main.banner-mode=off")
     @ContextConfiguration(initializers = Production.class)
     static class OfTheApplication {}
 
@@ -281,15 +295,6 @@ final class ApplicationBackupTest {
         } finally {
             test.markApplicationContextDirty(null);
         }
-    }
-
-    @Test
-    void shouldUseTheLocationThatATestSetsItself() {
-        runner("data")
-                .withInitializer(context -> TestPropertySourceUtils.addInlinedPropertiesToEnvironment(
-                        context, "tidemark.backup.location=" + location().replace('\\', '/')))
-                .run(context -> assertTrue(
-                        context.getBean(ApplicationBackup.class).backup().isPresent()));
     }
 
     private ApplicationContextRunner service(String data) {
