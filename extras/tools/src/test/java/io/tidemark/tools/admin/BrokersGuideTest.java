@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands that move replicas in docs/operations/routine.md and topics.md. The brokers run in this JVM. */
+/** Runs the commands that move replicas in the pages of docs/operations. The brokers run in this JVM. */
 @Tag("slow")
 @Tag("long")
 class BrokersGuideTest {
@@ -78,7 +78,7 @@ class BrokersGuideTest {
 
             brokers.remove(3).close();
             start(5);
-            follow("routine.md", "Replace a broker");
+            follow("zookeeper.md", "Replace a host");
             follow("topics.md", "Change the replication factor");
             check(client, Set.of(1, 2, 5));
             run("topic alter orders --replication-factor 1", 1);

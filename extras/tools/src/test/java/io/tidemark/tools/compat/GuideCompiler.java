@@ -39,6 +39,7 @@ final class GuideCompiler {
             import static org.junit.jupiter.api.Assertions.*;
             import com.fasterxml.jackson.core.type.TypeReference;
             import com.fasterxml.jackson.databind.ObjectMapper;
+            import io.tidemark.backup.*;
             import io.tidemark.broker.*;
             import io.tidemark.coordination.*;
             import io.tidemark.coordination.spi.TlsMaterial;

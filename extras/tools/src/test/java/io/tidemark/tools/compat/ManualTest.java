@@ -45,6 +45,9 @@ final class ManualTest {
             };
             series.remove(metric.key().replace('.', '_') + suffix);
         }
+        // The backup's table is generated from a running one.
+        find("(?m)^\\| `(backup\\.[a-z.]+)` \\| gauge", page("reference/metrics.md"))
+                .forEach(name -> series.remove(name.replace('.', '_')));
 
         assertEquals(Set.of(), series);
     }

@@ -2,8 +2,10 @@ package io.tidemark.tools.compat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.backup.Backup;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.Client;
 import io.tidemark.metrics.Metric;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.statemachine.Replicated;
@@ -53,11 +55,18 @@ final class MetricTables {
                 .coordination("local:")
                 .build();
         try (Broker broker = Broker.start(config);
-                Replicated<String, String> host = new SampleAccount(directory.resolve("account.db")).start(broker)) {
+                Replicated<String, String> host = new SampleAccount(directory.resolve("account.db")).start(broker);
+                Client client = broker.client();
+                Backup backup = Backup.builder(directory.resolve("backup").toString())
+                        .workDirectory(directory)
+                        .start(client)) {
             assertEquals(new TreeSet<>(broker.counters().keySet()), counters, "declare counters first in MetricName");
             for (Metric metric : host.metrics()) {
                 Set<String> labels = new TreeSet<>(metric.labels().keySet());
                 tables.merge("machines", row(metric.name(), labels, metric.type(), metric.help()), String::concat);
+            }
+            for (Metric metric : backup.metrics()) {
+                tables.merge("backup", row(metric.name(), Set.of(), metric.type(), metric.help()), String::concat);
             }
         }
         tables.replaceAll((name, rows) -> HEADER + rows);

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands and checks the claims of docs/operations/backup.md and live-move.md on real servers. */
+/** Runs the commands and checks the claims of docs/operations/repair.md and live-move.md on real servers. */
 @Tag("slow")
 @Tag("long")
 class BackupGuideTest {
@@ -67,7 +67,7 @@ class BackupGuideTest {
     @Test
     void shouldKeepEveryRecordThroughMovesARebuildAndARestore() throws Exception {
         writeAndReadAll(3, servers.zk("/tidemark"));
-        follow("backup.md", "Back up the metadata");
+        follow("repair.md", "Back up the metadata");
         follow("live-move.md", "Move a stopped cluster");
         String rejection = assertThrows(BrokerStartException.class, () -> start(1, servers.zk("/tidemark")))
                 .toString();
@@ -76,9 +76,9 @@ class BackupGuideTest {
         follow("live-move.md", "Move back");
         writeAndReadAll(3, servers.zk("/tidemark"));
         servers.loseZooKeeper();
-        follow("backup.md", "Rebuild a lost store");
+        follow("repair.md", "Rebuild a lost store");
         writeAndReadAll(3, servers.zk("/tidemark"));
-        follow("backup.md", "Restore the metadata");
+        follow("repair.md", "Restore the metadata");
         writeAndReadAll(3, servers.etcd("/restored"));
     }
 

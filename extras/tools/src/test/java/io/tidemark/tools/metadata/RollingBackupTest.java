@@ -39,7 +39,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs the numbered steps of docs/operations/backup.md, with TLS for the embedded ZooKeeper. A host is a directory, and
+ * Runs the numbered steps of docs/operations/repair.md, with TLS for the embedded ZooKeeper. A host is a directory, and
  * its service is a broker process.
  */
 @Tag("slow")
@@ -234,7 +234,7 @@ class RollingBackupTest {
     }
 
     private static String text(String heading) throws IOException {
-        return BackupGuideTest.section("backup.md", heading).collect(Collectors.joining("\n"));
+        return BackupGuideTest.section("repair.md", heading).collect(Collectors.joining("\n"));
     }
 
     private static List<Step> steps(String heading) throws IOException {
