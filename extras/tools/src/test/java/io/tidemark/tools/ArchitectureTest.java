@@ -57,6 +57,7 @@ final class ArchitectureTest {
             .should()
             .dependOnClassesThat(resideInAnyPackage(
                             "io.tidemark.log.*..",
+                            "io.tidemark.backup.internal..",
                             "io.tidemark.pipeline..",
                             "io.tidemark.fetch..",
                             "io.tidemark.conductor..",

@@ -233,6 +233,42 @@ final class PackagingIT {
         assertNoWarning(output);
     }
 
+    /** The backup uses packages that the log and the client export only to it. */
+    @Test
+    void shouldBackUpAndRestoreOnTheModulePath() throws Exception {
+        String modules =
+                "(tidemark-(backup|replication|log|coordination-api)|agrona|disruptor|jackson-core|slf4j-api).*";
+        Path program = Files.writeString(directory.resolve("Restored.java"), """
+                import io.tidemark.backup.*;
+                import io.tidemark.broker.*;
+
+                class Restored {
+                    public static void main(String[] arguments) throws Exception {
+                        var config = BrokerConfig.builder().brokerId(1).coordination("local:");
+                        try (var broker = Broker.start(config.dataDirectory(java.nio.file.Path.of("backed-up")).build())) {
+                            var client = broker.client();
+                            client.admin().createTopic("orders", 1, 1);
+                            client.producer().send("orders", null, new byte[1]).get();
+                            client.producer().send("orders", null, new byte[1]).get();
+                            client.admin().deleteRecords("orders", 0, 1);
+                            Backup.builder("backup").runOnce(client);
+                            var problems = Backup.verify("backup", (done, total) -> {}).get(0).problems();
+                            var result = Restore.builder("backup").topic("orders", "copy").plan(client).run();
+                            System.out.println(Backup.class.getModule() + " " + problems + " " + result.records());
+                        }
+                    }
+                }
+                """);
+
+        String output = run(java(
+                Jdk.BUILD,
+                "--module-path=" + partitionJars("plain", modules).get(true),
+                "--add-modules=io.tidemark.backup",
+                program.toString()));
+
+        assertTrue(output.contains("module io.tidemark.backup [] 1"), output);
+    }
+
     /** Maven divides the jars like this if the application's module does not require the optional ones. */
     @Test
     @Tag("long")
@@ -302,6 +338,7 @@ final class PackagingIT {
                         "extras/kafka",
                         "extras/coordination-postgres",
                         "extras/remote-s3",
+                        "extras/backup",
                         "extras/jdbc",
                         "extras/junit",
                         "extras/statemachine",
@@ -432,6 +469,7 @@ final class PackagingIT {
         "coordination-etcd, io/tidemark/coordination/etcd/EtcdCoordinationProvider",
         "extras/coordination-postgres, io/tidemark/coordination/postgres/PostgresCoordination",
         "extras/statemachine, io/tidemark/statemachine/Replicated",
+        "extras/backup, io/tidemark/backup/Backup",
         "extras/jdbc, io/tidemark/jdbc/Outbox",
         "replication, io/tidemark/broker/Broker"
     })
