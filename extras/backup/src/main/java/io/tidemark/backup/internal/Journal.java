@@ -13,6 +13,7 @@ import io.tidemark.log.RemoteStatus;
 import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.RemoteSummary;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.WriterFencedException;
 import io.tidemark.log.archive.upload.Audit;
 import io.tidemark.log.archive.upload.RestoreCheck;
 import io.tidemark.log.format.BatchDescriptor;
@@ -196,7 +197,7 @@ final class Journal implements AutoCloseable {
                 return;
             } catch (RemoteStoreException e) {
                 final RemoteStatus status = log.remoteStatus();
-                if (status.state() == RemoteStatus.State.RETRYING) {
+                if (e instanceof WriterFencedException || status.state() == RemoteStatus.State.RETRYING) {
                     throw status.error() instanceof RemoteStoreException cause ? cause : e;
                 }
             }
