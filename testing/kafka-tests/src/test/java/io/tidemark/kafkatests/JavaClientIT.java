@@ -17,6 +17,9 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.junit.TidemarkCluster;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
@@ -33,6 +36,7 @@ import org.apache.kafka.common.errors.ProducerFencedException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -63,6 +67,29 @@ class JavaClientIT {
         }
         assertEquals(values(0, 300), Clients.storedValues(CLUSTER, codec));
         assertEquals(codec, Clients.storedCodec(CLUSTER, codec));
+    }
+
+    @Test
+    void readsARestoredCompactedTopicToItsEnd(@TempDir Path directory) throws Exception {
+        RestoredTopic topic = RestoredTopic.create(CLUSTER, directory);
+        Map<TopicPartition, Long> ends = new HashMap<>();
+        topic.endOffsets()
+                .forEach((partition, end) -> ends.put(new TopicPartition(RestoredTopic.NAME, partition), end));
+        for (String options : RestoredTopic.READS) {
+            try (var consumer = consumer(CLUSTER, options.split(" ", -1))) {
+                consumer.assign(ends.keySet());
+                List<String> read = new ArrayList<>();
+                await("the end of each partition with " + options, () -> {
+                    consumer.poll(POLL)
+                            .forEach(record -> read.add(record.partition() + ":" + record.offset() + ":" + record.key()
+                                    + ":" + record.value()));
+                    return ends.keySet().stream()
+                            .allMatch(partition -> consumer.position(partition) == ends.get(partition));
+                });
+                assertEquals(topic.records(), sorted(read), options);
+                assertEquals(ends, consumer.endOffsets(ends.keySet()), options);
+            }
+        }
     }
 
     @Test

@@ -93,6 +93,22 @@ class KcatIT {
     }
 
     @Test
+    void readsARestoredCompactedTopicToItsEnd() throws Exception {
+        RestoredTopic topic = RestoredTopic.create(CLUSTER, directory.resolve("backup"));
+        for (String options : RestoredTopic.READS) {
+            Result read = kcat(
+                    CLUSTER,
+                    "-C -e -f %p:%o:%k:%s\\n -X check.crcs=true -t " + RestoredTopic.NAME + " -X "
+                            + options.replace(" ", " -X "),
+                    List.of());
+            assertEquals(topic.records(), sorted(read.lines()), options);
+            topic.endOffsets()
+                    .forEach((partition, end) ->
+                            assertTrue(read.errors().contains("[" + partition + "] at offset " + end), read.errors()));
+        }
+    }
+
+    @Test
     void logsInWithEveryMechanismOverTls() throws Exception {
         DevelopmentCa ca = DevelopmentCa.create(directory);
         Path users = directory.resolve("users");
