@@ -162,6 +162,13 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
+        <!-- BackupKillsTest starts its S3 server. -->
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-remote-s3</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
         <!-- ReleasedApiTest checks the API of these two. -->
         <dependency>
           <groupId>io.tidemark</groupId>
