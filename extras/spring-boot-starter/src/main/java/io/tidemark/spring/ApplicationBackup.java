@@ -19,7 +19,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.core.env.PropertySources;
 
-/** The backup of {@code tidemark.backup.location}, if there is one. Nothing that it does affects health or readiness. */
+/** The backup of {@code tidemark.backup.location}, if there is one. It affects neither health nor readiness. */
 record ApplicationBackup(Optional<Backup> backup) implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ApplicationBackup.class);
 
