@@ -33,6 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.SystemNanoClock;
@@ -704,6 +705,16 @@ public final class Log implements AutoCloseable {
      */
     public RemoteStatus remoteStatus() {
         return archive().status();
+    }
+
+    /**
+     * Passes the messages about uploads to a listener instead of the platform logger. That suits an application which
+     * handles outages and fences itself. Background threads call the listener, which must neither block nor throw.
+     *
+     * @throws IllegalStateException if the log has no archive
+     */
+    public void onRemoteMessage(BiConsumer<System.Logger.Level, String> listener) {
+        archive().redirect(Objects.requireNonNull(listener, "listener"));
     }
 
     private Archive archive() {

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Connects a standalone log to its archive, and uploads in the background until the log closes. Thread-safe. */
@@ -164,6 +165,11 @@ public final class LogArchive implements Archive {
     @Override
     public RemoteStatus status() {
         return progress.status();
+    }
+
+    @Override
+    public void redirect(BiConsumer<Level, String> listener) {
+        progress.redirect(listener);
     }
 
     @Override

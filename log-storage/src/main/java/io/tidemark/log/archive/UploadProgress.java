@@ -13,6 +13,7 @@ import io.tidemark.log.state.StoreClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.agrona.concurrent.SystemNanoClock;
@@ -25,6 +26,7 @@ final class UploadProgress {
     private final LogContext context;
     private final LogSegments segments;
     private final StoreClock clock;
+    private volatile @Nullable BiConsumer<Level, String> listener;
 
     // Guarded by this.
     private RemoteStatus.State state = RemoteStatus.State.CONNECTING;
@@ -186,8 +188,17 @@ final class UploadProgress {
     }
 
     void log(Level level, String message) {
-        System.getLogger(LoggerNames.LOG)
-                .log(level, message + "; directory=" + context.files().directory());
+        final BiConsumer<Level, String> receiver = listener;
+        final String text = message + "; directory=" + context.files().directory();
+        if (receiver == null) {
+            System.getLogger(LoggerNames.LOG).log(level, text);
+        } else {
+            receiver.accept(level, text);
+        }
+    }
+
+    void redirect(BiConsumer<Level, String> receiver) {
+        listener = receiver;
     }
 
     /** Waits for a round. Returns false after the timeout, a fence or a close, or optionally the next failure. */

@@ -2,6 +2,7 @@ package io.tidemark.log.core;
 
 import io.tidemark.log.RemoteStatus;
 import java.time.Duration;
+import java.util.function.BiConsumer;
 
 /** What an open log and its store ask of the log's archive. Thread-safe. */
 public interface Archive {
@@ -12,6 +13,9 @@ public interface Archive {
     void maintain();
 
     RemoteStatus status();
+
+    /** See {@code Log.onRemoteMessage}. */
+    void redirect(BiConsumer<System.Logger.Level, String> listener);
 
     /** Whether the last upload failed because the store is full. */
     boolean isStoreFull();
