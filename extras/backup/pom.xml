@@ -13,6 +13,8 @@
   <name>Tidemark backup</name>
   <description>Continuous backup and restore of the topics of a running cluster</description>
   <properties>
+    <!-- These tests wait more than they compute. -->
+    <test.forks>2</test.forks>
     <!-- ModiTect rejects the jar of an earlier build, which already has the descriptor. -->
     <maven.jar.forceCreation>true</maven.jar.forceCreation>
   </properties>
@@ -40,6 +42,11 @@
           <groupId>io.tidemark</groupId>
           <artifactId>tidemark-replication</artifactId>
           <classifier>fixtures</classifier>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-statemachine</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

@@ -203,7 +203,8 @@ public final class Backup implements AutoCloseable {
          *
          * @param client needs the rights to read all topics and to describe all groups. The backup has only those that
          *     the client may describe. It stops if the client is closed
-         * @throws IllegalArgumentException if no store on the class path supports the location
+         * @throws IllegalArgumentException if no store on the class path supports the location, or the client wraps
+         *     its consumers
          */
         public Backup start(Client client) {
             return new Backup(WriterThread.start(Objects.requireNonNull(client, "client"), settings()));

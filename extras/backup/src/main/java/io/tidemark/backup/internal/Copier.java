@@ -28,7 +28,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class Copier implements BatchReader.Handler, AutoCloseable {
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long QUIET_NS = TimeUnit.SECONDS.toNanos(2);
     private static final int BUFFER_BYTES = 64 << 10;
+
+    /** For a leader that does not say where its log ends. The read then ends when it has been quiet for a while. */
+    static final long READABLE_END = Long.MAX_VALUE;
 
     /** A copy, and the offset that it is to reach. */
     record Task(PartitionBackup partition, Copy copy, long toOffset) {}
@@ -61,7 +65,10 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
         return hasSeenTransactions;
     }
 
-    /** Returns the partitions whose log start has passed the position during the read. */
+    /**
+     * Returns the partitions in which the read has met offsets that compaction or a deletion had emptied. The records
+     * that took their place, such as a newer value or a snapshot, may be above the offsets that were to be reached.
+     */
     Set<PartitionBackup> overtaken() {
         return overtaken;
     }
@@ -74,13 +81,14 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
             if (each.copy.endOffset() < each.toOffset) {
                 open.put(each.partition.name(), each);
                 positions.put(each.partition.name(), positionOf(each));
-                offsets += each.toOffset - each.copy.endOffset();
+                offsets += each.toOffset == READABLE_END ? 0 : each.toOffset - each.copy.endOffset();
             }
         }
         if (!open.isEmpty()) {
             progress.onStart(offsets);
             reader.assign(positions);
         }
+        long repliedNs = System.nanoTime();
         while (!open.isEmpty() && System.nanoTime() - deadlineNs < 0) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
@@ -91,6 +99,10 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
             if (task != null) {
                 store(task);
                 journal.limitBacklog();
+                repliedNs = System.nanoTime();
+            } else if (System.nanoTime() - repliedNs > QUIET_NS
+                    && open.values().stream().allMatch(each -> each.toOffset == READABLE_END)) {
+                return;
             }
         }
     }
@@ -113,8 +125,14 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
     @Override
     public void onBatch(TopicPartition name, RecordBatch batch, boolean isAborted) {
         final Task current = select(name);
+        if (toOffset >= current.toOffset) {
+            return;
+        }
+        if (batch.baseOffset() > toOffset || batch.recordCount() < batch.nextOffset() - batch.baseOffset()) {
+            overtaken.add(current.partition);
+        }
         if (batch.baseOffset() >= current.toOffset) {
-            toOffset = Math.max(toOffset, current.toOffset);
+            toOffset = current.toOffset;
             return;
         }
         if (batch.isLost()) {

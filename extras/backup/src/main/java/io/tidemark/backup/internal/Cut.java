@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param timeMs every record that was committed before this time is below the ends
  * @param ends the partitions whose leaders have replied
+ * @param belowMinIsr the partitions that have a leader, and commit nothing
  * @param commits by topic id; null if they could not be read
  * @param groupsProblem why they could not be read
  */

@@ -3,6 +3,7 @@ package io.tidemark.backup.internal;
 import io.tidemark.client.Admin;
 import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TidemarkException;
@@ -84,6 +85,7 @@ final class Cuts {
                 .filter(topic ->
                         settings.includes(topic.name()) && !topic.partitions().isEmpty())
                 .toList();
+        final ClusterDescription cluster = admin.describeCluster();
         point.follow(topics, newCopy);
         bounds.keySet().removeIf(partition -> point.topic(partition.topicId()) == null);
         belowMinIsr.clear();
@@ -92,13 +94,13 @@ final class Cuts {
             final TopicBackup known = Objects.requireNonNull(point.topic(topic.topicId()));
             for (PartitionDescription state : topic.partitions()) {
                 final PartitionBackup partition = known.partitions().get(state.partition());
-                if (state.isBelowMinIsr()) {
+                if (state.isBelowMinIsr() && !cluster.isOffline(state)) {
                     belowMinIsr.add(partition.name());
                 }
                 if (partition.equals(partitions.put(partition.name(), partition))) {
                     continue;
                 }
-                if (state.leader() < 0) {
+                if (cluster.isOffline(state)) {
                     partition.markBehind(
                             "offline" + (state.offlineReason().isEmpty() ? "" : ": ") + state.offlineReason());
                 } else {

@@ -22,6 +22,7 @@ import io.tidemark.log.io.internal.StoreLocation;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.memory.NativeMemory;
 import java.io.IOException;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -58,6 +59,7 @@ final class Journal implements AutoCloseable {
     private final NativeMemory memory = NativeMemory.allocate(BUILDER_BYTES);
     private final BatchBuilder builder = new BatchBuilder(memory.bytes());
     private final Duration failureWait;
+    private volatile boolean isClosing;
     private boolean hasUnlocatedDamage;
     private long waitingBytes;
     private long windowBytes = WINDOW_BYTES_MIN;
@@ -80,6 +82,7 @@ final class Journal implements AutoCloseable {
                     && archive.restore(directory.logDirectory()).lostOffsets() > 0;
             log = Log.openShared(directory.logDirectory(), configOf(location), storeConfig());
             final Journal journal = new Journal(location, directory, log, isDamaged, settings);
+            log.onRemoteMessage(journal::onMessage);
             journal.setNumber(LEASE, settings.leaseMs());
             return journal;
         } catch (RuntimeException | Error e) {
@@ -109,6 +112,15 @@ final class Journal implements AutoCloseable {
                 .bytesMax(LOCAL_BYTES_MAX)
                 .retentionInterval(Duration.ofSeconds(5))
                 .build();
+    }
+
+    /** The writer reports outages and fences itself, because the log's advice is not for a backup. */
+    private void onMessage(Level level, String message) {
+        if (level == Level.WARNING && !isClosing && log.remoteStatus().state() == RemoteStatus.State.ACTIVE) {
+            LOG.warn("the backup's store has a problem: {}", message.split(";", 2)[0]);
+        } else {
+            LOG.debug("the backup's log reports: {}", message);
+        }
     }
 
     /** Returns whether a writer has the journal, and has changed it recently. */
@@ -231,6 +243,7 @@ final class Journal implements AutoCloseable {
     /** Gives up the lease if the store can still be written, and deletes the local files. */
     @Override
     public void close() {
+        isClosing = true;
         try (directory;
                 memory;
                 log) {

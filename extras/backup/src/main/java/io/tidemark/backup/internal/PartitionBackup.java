@@ -30,6 +30,10 @@ final class PartitionBackup {
     private Copy copy;
     private @Nullable Copy next;
     private long completeMs;
+    // The times of the last cuts that this writer has reached, and had reached before this pass. Not stored.
+    private long reachedMs;
+    private long reachedBeforeMs;
+
     private String reasonBehind = "";
 
     PartitionBackup(TopicPartition name, UUID topicId, Copy copy, long completeMs) {
@@ -58,7 +62,7 @@ final class PartitionBackup {
         return next;
     }
 
-    /** Returns the time of the last cut that the copy has reached, or 0. */
+    /** Returns the time before which the copy has everything that was committed, or 0. */
     long completeMs() {
         return completeMs;
     }
@@ -78,6 +82,7 @@ final class PartitionBackup {
     /** Forgets what held only for the previous cut. */
     void onNewCut() {
         omitted.clear();
+        reachedBeforeMs = reachedMs;
         reasonBehind = copy.isBroken() ? reasonBehind : "";
     }
 
@@ -96,8 +101,10 @@ final class PartitionBackup {
         }
     }
 
-    void onComplete(long cutMs) {
-        completeMs = cutMs;
+    /** If the read was {@linkplain Copier#overtaken overtaken}, only a cut of an earlier pass is complete. */
+    void onReached(long cutMs, boolean isOvertaken) {
+        completeMs = !isOvertaken ? cutMs : Math.max(completeMs, reachedBeforeMs);
+        reachedMs = cutMs;
     }
 
     void renew(Copy replacement) {

@@ -11,9 +11,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Brings the state of a point up to date with the cluster, and replaces the copies that are old or broken. */
 final class Rounds {
-    /** After a longer pass, compaction may have removed a value whose successor is above the cut. */
-    private static final long SHORT_PASS_NS = TimeUnit.SECONDS.toNanos(1);
-
     private static final int PASSES_MAX = 3;
     private static final long PASS_NS_MIN = TimeUnit.SECONDS.toNanos(2);
     private static final long SEARCH_NS_MIN = TimeUnit.SECONDS.toNanos(10);
@@ -76,18 +73,24 @@ final class Rounds {
                 tasks.add(new Copier.Task(partition, partition.copy(), end.offset()));
             }
         });
-        final long startNs = System.nanoTime();
+        for (PartitionBackup partition : point.partitions()) {
+            // A leader that was elected below min ISR serves reads, but reports no offsets.
+            if (to.belowMinIsr().contains(partition.name())
+                    && !to.ends().containsKey(partition)
+                    && !partition.copy().isBroken()) {
+                tasks.add(new Copier.Task(partition, partition.copy(), Copier.READABLE_END));
+            }
+        }
         final Set<PartitionBackup> overtaken;
         try (Copier copier = new Copier(client, journal, point.offset(), progress)) {
             copier.copy(tasks, atLeast(Math.max(PASS_NS_MIN, settings.interval().toNanos() / 4), deadlineNs));
             hasSeenTransactions |= copier.hasSeenTransactions();
             overtaken = copier.overtaken();
         }
-        // Whatever let the application delete them may be above the cut.
-        overtaken.forEach(partition -> partition.markBehind("records were deleted while they were copied"));
-        final boolean isReached = settle(to);
-        final boolean isShort = System.nanoTime() - startNs < SHORT_PASS_NS && overtaken.isEmpty();
-        return isReached && !isShort && !isLast;
+        final boolean isReached = settle(to, overtaken);
+        // A further pass has little to read, so it is seldom overtaken again.
+        overtaken.forEach(partition -> partition.markBehind("records were compacted or deleted during their copy"));
+        return isReached && !overtaken.isEmpty() && !isLast;
     }
 
     /** Finds an unclean election also in a partition that has nothing new to read. */
@@ -103,7 +106,7 @@ final class Rounds {
     }
 
     /** Records which cuts the copies have reached. Returns whether all that can be read have reached this one. */
-    private boolean settle(Cut reached) {
+    private boolean settle(Cut reached, Set<PartitionBackup> overtaken) {
         final List<PartitionBackup> waiting = new ArrayList<>();
         reached.ends().forEach((partition, end) -> {
             if (!partition.isBehind() && partition.copy().endOffset() < end.offset()) {
@@ -114,10 +117,10 @@ final class Rounds {
                 partition.markBehind(isHeld ? OPEN_TRANSACTION : BACKLOG);
             }
         });
-        if (pending != null && apply(pending, waiting)) {
+        if (pending != null && apply(pending, waiting, overtaken)) {
             pending = null;
         }
-        final boolean isReached = apply(reached, waiting);
+        final boolean isReached = apply(reached, waiting, overtaken);
         if (isReached) {
             pending = null;
         } else if (pending == null) {
@@ -130,13 +133,13 @@ final class Rounds {
     }
 
     /** Takes a cut's offsets of groups unless a waiting partition is below it, and returns whether none is. */
-    private boolean apply(Cut candidate, List<PartitionBackup> waiting) {
+    private boolean apply(Cut candidate, List<PartitionBackup> waiting, Set<PartitionBackup> overtaken) {
         for (Map.Entry<PartitionBackup, Cut.End> entry : candidate.ends().entrySet()) {
             final Copy copy = entry.getKey().copy();
             if (entry.getValue().isConfirmed()
                     && !copy.isBroken()
                     && copy.endOffset() >= entry.getValue().offset()) {
-                entry.getKey().onComplete(candidate.timeMs());
+                entry.getKey().onReached(candidate.timeMs(), overtaken.contains(entry.getKey()));
             }
         }
         for (PartitionBackup partition : waiting) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What one cluster's journal offers for a request. */
 final class Selection {
@@ -129,12 +130,17 @@ final class Selection {
 
     private void pickAll(Point point) {
         point.topics().forEach(topic -> picks.add(new Pick(point, topic, topic.name())));
-        final String deleted = shorten(
-                point.deleted().stream().map(Point.Deleted::name).distinct().toList());
+        // An empty topic may only have taken the name of a deleted one.
+        final List<String> names = point.deleted().stream()
+                .map(Point.Deleted::name)
+                .distinct()
+                .filter(name -> Stream.ofNullable(point.topic(name)).noneMatch(TopicBackup::hadRecords))
+                .toList();
+        final String deleted = shorten(names);
         if (picks.isEmpty()) {
             summary = "has no topic at " + Instant.ofEpochMilli(point.timeMs()) + ", and the deleted topics " + deleted
                     + "; choose an earlier point with --until-time";
-        } else if (!point.deleted().isEmpty()) {
+        } else if (!names.isEmpty()) {
             notes.add("only earlier points have the deleted topics " + deleted + "; restore them with --topic");
         }
         if (!point.excluded().isEmpty()) {

@@ -55,6 +55,8 @@ public final class WriterThread {
     }
 
     public static WriterThread start(Client client, WriterSettings settings) {
+        // Rejects an unsuitable client here, and not once an interval.
+        new Leaders(client).close();
         final WriterThread instance = new WriterThread(client, settings);
         instance.thread.start();
         return instance;

@@ -1,0 +1,43 @@
+package io.tidemark.backup.internal;
+
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.tidemark.backup.Backup;
+import io.tidemark.watchdog.StructureRules;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("slow")
+class ArchitectureTest {
+    private static final JavaClasses MAIN = new ClassFileImporter()
+            .importUrl(Backup.class.getProtectionDomain().getCodeSource().getLocation());
+
+    // The internal packages among these are those that the module descriptors export to the backup.
+    @Test
+    void shouldBeOnlyAClientAndALog() {
+        noClasses()
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("io\\.tidemark\\.(?!backup\\.|(client|log|metrics|text|wire"
+                        + "|client\\.internal\\.(agent|consumer)"
+                        + "|log\\.(archive\\.upload|codec|format|io|io\\.internal|memory|thread))\\.[A-Z]).*")
+                .check(MAIN);
+    }
+
+    // Many of Agrona's classes need a JVM flag.
+    @Test
+    void shouldUseOnlyTheInterfacesOfAgronasBuffers() {
+        noClasses()
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching("org\\.agrona\\.(?!(Mutable)?DirectBuffer$|concurrent\\.NanoClock$).*")
+                .check(MAIN);
+    }
+
+    @Test
+    void shouldKeepTheStructureRules() {
+        StructureRules.check(MAIN);
+    }
+}

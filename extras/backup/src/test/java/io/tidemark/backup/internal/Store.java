@@ -1,0 +1,132 @@
+package io.tidemark.backup.internal;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import io.tidemark.backup.Backup;
+import io.tidemark.backup.BackupDescription;
+import io.tidemark.backup.Restore;
+import io.tidemark.log.RemoteLog;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+
+/** A backup's location in a directory, with writers whose rounds and clock a test controls. */
+final class Store implements AutoCloseable {
+    private static final AtomicInteger COPIES = new AtomicInteger();
+
+    final Path directory;
+    final Path work;
+    final String location;
+    private final BackupStore objects;
+    private final AtomicLong aheadMs = new AtomicLong();
+    private Runnable beforeCopy = () -> {};
+
+    Store(Path root) {
+        this(root, root.resolve("backup").toString());
+    }
+
+    Store(Path root, String location) {
+        this.directory = root.resolve("backup");
+        this.work = root.resolve("work");
+        this.location = location;
+        this.objects = BackupStore.open(location);
+    }
+
+    Backup.Builder backup() {
+        return Backup.builder(location).workDirectory(work);
+    }
+
+    Restore.Builder restore() {
+        return Restore.builder(location);
+    }
+
+    BackupDescription describe() {
+        return Backup.describe(location).get(0);
+    }
+
+    void advanceClock(Duration time) {
+        aheadMs.addAndGet(time.toMillis());
+    }
+
+    /** Runs an action once, between the next cut that has something to copy and its first read. */
+    void beforeCopy(Runnable action) {
+        beforeCopy = action;
+    }
+
+    WriterSettings settings() {
+        final RemoteLog.Progress progress = (done, total) -> {
+            final Runnable action = beforeCopy;
+            beforeCopy = () -> {};
+            action.run();
+        };
+        return new WriterSettings(
+                location,
+                Duration.ofMillis(200),
+                null,
+                List.of(),
+                work,
+                false,
+                progress,
+                point -> {},
+                () -> System.currentTimeMillis() + aheadMs.get());
+    }
+
+    Writer writer(Cluster cluster) throws InterruptedException {
+        objects.register(cluster.id(), true);
+        return Writer.takeOver(cluster.client(), objects, cluster.id(), settings());
+    }
+
+    /** Makes a point, however long the copy takes. */
+    static BackupDescription round(Writer writer) throws InterruptedException {
+        return writer.round(System.nanoTime() + Duration.ofMinutes(2).toNanos());
+    }
+
+    static boolean renew(Writer writer) throws InterruptedException {
+        return writer.renew(System.nanoTime() + Duration.ofMinutes(2).toNanos());
+    }
+
+    /** Restores a topic of a point under a new name, and returns that name. */
+    String restoreCopy(Cluster cluster, String topic, Instant point) {
+        final String name = "copy" + COPIES.incrementAndGet();
+        restore().topic(topic, name).until(point).plan(cluster.client()).run();
+        return name;
+    }
+
+    List<String> restored(Cluster cluster, String topic, BackupDescription point) {
+        return cluster.dump(restoreCopy(cluster, topic, point.lastPoint()));
+    }
+
+    static List<Path> files(Path below) {
+        try (Stream<Path> files = Files.walk(below)) {
+            return files.filter(Files::isRegularFile).toList();
+        } catch (IOException | UncheckedIOException deletedMeanwhile) {
+            return Files.exists(below) ? files(below) : List.of();
+        }
+    }
+
+    static long sizeOf(Path below) {
+        return files(below).stream().mapToLong(file -> file.toFile().length()).sum();
+    }
+
+    /** Changes a byte of some text in every file that has it. */
+    static void corrupt(Path below, String text) throws IOException {
+        for (Path file : files(below)) {
+            final String content = Files.readString(file, ISO_8859_1);
+            if (content.contains(text)) {
+                Files.writeString(file, content.replace(text, "?" + text.substring(1)), ISO_8859_1);
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        objects.close();
+    }
+}
