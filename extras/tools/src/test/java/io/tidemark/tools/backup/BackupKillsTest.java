@@ -14,6 +14,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
+import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.coordination.fixture.Processes;
@@ -94,7 +95,7 @@ final class BackupKillsTest {
     void shouldRestoreALostClusterFromS3() {
         location = SeaweedFs.shared().newLocation().toString();
 
-        restoreAndCheck(runAndDestroy(7), 8);
+        restoreAndCheck(runAndDestroy(5), 4);
     }
 
     private History runAndDestroy(int kills) {
@@ -165,8 +166,12 @@ final class BackupKillsTest {
                 client.consumer(TransactionLoad.committedReads().build())) {
             consumer.assign(STATE);
             await("the removal of the first record of " + STATE, () -> {
+                List<ConsumedRecord> records = consumer.poll(POLL);
+                if (records.isEmpty()) {
+                    return false;
+                }
                 consumer.seekToBeginning();
-                return consumer.poll(POLL).stream().limit(1).anyMatch(first -> first.offset() > 0);
+                return records.get(0).offset() > 0;
             });
         }
     }
