@@ -50,6 +50,11 @@ final class BenchmarkCluster implements AutoCloseable {
         return client;
     }
 
+    /** Returns a further client over TCP, for the caller to close. */
+    Client connect() {
+        return Client.connect(leader.address());
+    }
+
     /** Creates a topic with one partition whose records commit only when every broker has them. */
     void createTopic(String topic) {
         List<Integer> replicas =
