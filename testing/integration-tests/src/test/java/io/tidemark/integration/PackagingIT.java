@@ -245,7 +245,8 @@ final class PackagingIT {
                 class Restored {
                     public static void main(String[] arguments) throws Exception {
                         var config = BrokerConfig.builder().brokerId(1).coordination("local:");
-                        try (var broker = Broker.start(config.dataDirectory(java.nio.file.Path.of("backed-up")).build())) {
+                        config.dataDirectory(java.nio.file.Path.of("backed-up"));
+                        try (var broker = Broker.start(config.build())) {
                             var client = broker.client();
                             client.admin().createTopic("orders", 1, 1);
                             client.producer().send("orders", null, new byte[1]).get();
