@@ -13,6 +13,7 @@ import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.backup.Restore;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
@@ -86,7 +87,7 @@ final class BackupKillsTest {
     void shouldRestoreALostClusterFromADirectory() {
         location = directory.resolve("backup").toString();
 
-        restoreAndCheck(runAndDestroy(2), 2);
+        restoreAndCheck(runAndDestroy(2), 15);
     }
 
     @Test
@@ -220,7 +221,7 @@ final class BackupKillsTest {
             for (int i = 1; i <= earlierPoints; i++) {
                 Point point = whole.get(i * whole.size() / (earlierPoints + 1));
                 String name = "earlier-" + i;
-                restore(name, "--topic=" + INPUT, "--as=" + name, "--until-time=" + point.time);
+                restoreInput(client, name, point.time);
                 Set<Stored> earlier = read(client, name).stream()
                         .map(each -> new Stored(INPUT, each.partition(), each.offset(), each.key(), each.value()))
                         .collect(toSet());
@@ -336,6 +337,16 @@ final class BackupKillsTest {
                     && ends.entrySet().stream().allMatch(end -> consumer.position(end.getKey()) >= end.getValue());
         });
         return records;
+    }
+
+    /** Few points cut through a transaction, so many must be checked. Only S3 needs a process for each. */
+    private void restoreInput(Client client, String name, Instant time) {
+        if (location.startsWith("s3:")) {
+            restore(name, "--topic=" + INPUT, "--as=" + name, "--until-time=" + time);
+        } else {
+            Restore.Builder restore = Restore.builder(location).topic(INPUT, name);
+            restore.until(time).plan(client).run();
+        }
     }
 
     /** Returns the command's result. */
