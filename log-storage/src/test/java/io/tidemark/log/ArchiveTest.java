@@ -28,10 +28,13 @@ import io.tidemark.log.io.fake.MemoryObjectStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,6 +57,39 @@ class ArchiveTest {
     private RemoteSummary describe() {
         try (RemoteLog remote = RemoteLog.open(store)) {
             return remote.describe();
+        }
+    }
+
+    @Test
+    void shouldReadBatchesAndFindTimesWithoutALog() throws InterruptedException {
+        try (Log log = open(LogConfig.builder().remote(store));
+                RemoteLog remote = RemoteLog.open(store)) {
+            append(log, 4);
+            log.upload(Archives.WAIT);
+            final List<Long> bases = new ArrayList<>();
+
+            remote.forEachBatch(7, 17, batch -> bases.add(batch.baseOffset()));
+            remote.forEachBatch(19, Long.MAX_VALUE, batch -> bases.add(batch.baseOffset()));
+
+            assertEquals(List.of(5L, 10L, 15L), bases);
+            assertEquals(8, remote.offsetForTimestamp(Archives.timeOf(7) + 1));
+            assertEquals(Log.NO_OFFSET, remote.offsetForTimestamp(Archives.timeOf(20)));
+            assertTrue(log.remoteStatus().isHealthy());
+        }
+    }
+
+    @Test
+    void shouldPassItsMessagesToAListener() {
+        final Queue<String> messages = new ConcurrentLinkedQueue<>();
+        try (Log log = open(LogConfig.builder().remote(store));
+                RemoteLog remote = RemoteLog.open(store)) {
+            log.onRemoteMessage((level, message) -> messages.add(level + " " + message));
+            remote.restore(directory.resolve("other"));
+            append(log, 1);
+
+            assertThrows(WriterFencedException.class, () -> log.upload(Archives.WAIT));
+
+            await(() -> messages.toString().contains("ERROR the log may not write to its archive"));
         }
     }
 
