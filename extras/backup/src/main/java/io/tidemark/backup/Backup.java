@@ -57,7 +57,7 @@ public final class Backup implements AutoCloseable {
 
     /**
      * Describes the backup of each cluster that has a restore point at a location. Downloads no records, and does not
-     * disturb a writer.
+     * disturb a writer. If only some can be read, it logs a warning for each of the others.
      *
      * @return at least one, with the latest restore point first
      * @throws BackupException if the store cannot be read, or has no restore point
@@ -212,7 +212,8 @@ public final class Backup implements AutoCloseable {
 
         /**
          * Brings the backup up to date on the calling thread. If another instance is writing, this call takes over, and
-         * that instance continues afterwards. A partition that makes no progress for an interval is left behind.
+         * that instance continues afterwards. The call then excludes the same topics as that instance, unless it has
+         * patterns of its own. A partition that makes no progress for an interval is left behind.
          *
          * @return the backup with its new restore point. It lacks something that was committed before the call if its
          *     {@link BackupDescription#completeUpTo} is null or earlier than the call

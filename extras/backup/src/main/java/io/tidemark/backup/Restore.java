@@ -137,7 +137,8 @@ public final class Restore {
 
         /**
          * Restores this topic instead of all. Each call adds one. Without {@link #until}, the topic comes from the last
-         * point that has it. If several topics had the name, that is the newest one that ever had a record.
+         * point that has it. If several topics had the name, that is the newest one that ever had a record. If an
+         * earlier one was larger, the plan fails with the times of both.
          */
         public Builder topic(String name) {
             return topic(name, name);

@@ -118,17 +118,24 @@ public final class BackupStore implements AutoCloseable {
         return ids;
     }
 
-    /** Describes the journals that have a point. */
+    /** Describes the journals that have a point. One that cannot be read is an error only if it is the only one. */
     public List<BackupDescription> describe() {
         final List<BackupDescription> found = new ArrayList<>();
+        final List<BackupException> failures = new ArrayList<>();
         for (String clusterId : requireClusters()) {
             try (JournalReader reader = new JournalReader(this, clusterId)) {
                 final Point last = reader.last(false);
                 if (last != null) {
                     found.add(reader.describe(last));
                 }
+            } catch (BackupException e) {
+                failures.add(e);
             }
         }
+        if (found.isEmpty() && !failures.isEmpty()) {
+            throw failures.get(0);
+        }
+        failures.forEach(failure -> LOG.warn("a cluster's backup is left out: {}", failure.getMessage()));
         if (found.isEmpty()) {
             throw new BackupException(
                     "the backup has no restore point yet: location=" + location + "; check that its writer runs", null);

@@ -28,7 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Copier implements BatchReader.Handler, AutoCloseable {
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final long QUIET_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long QUIET_AT_END_NS = TimeUnit.SECONDS.toNanos(2);
+    /** However long the interval is, an open transaction delays the point of the other partitions no longer. */
+    private static final long QUIET_NS_MAX = TimeUnit.MINUTES.toNanos(1);
+
     private static final int BUFFER_BYTES = 64 << 10;
 
     /** For a leader that does not say where its log ends. The read then ends when it has been quiet for a while. */
@@ -100,11 +103,14 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
                 store(task);
                 journal.limitBacklog();
                 repliedNs = System.nanoTime();
-            } else if (System.nanoTime() - repliedNs > QUIET_NS
-                    && open.values().stream().allMatch(each -> each.toOffset == READABLE_END)) {
+            } else if (System.nanoTime() - repliedNs > quietNsMax()) {
                 return;
             }
         }
+    }
+
+    private long quietNsMax() {
+        return open.values().stream().allMatch(each -> each.toOffset == READABLE_END) ? QUIET_AT_END_NS : QUIET_NS_MAX;
     }
 
     private static BatchReader.Position positionOf(Task of) {

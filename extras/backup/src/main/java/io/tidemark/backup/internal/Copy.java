@@ -57,6 +57,12 @@ final class Copy {
         return isBroken;
     }
 
+    /** Continues a copy without records as a new one, which needs nothing older from the journal. */
+    void continueIn(Copy fresh) {
+        fresh.startOffset = startOffset;
+        fresh.endOffset = endOffset;
+    }
+
     /** Follows the partition's log start, which may have passed the copy's end. */
     void raiseStart(long offset) {
         startOffset = Math.max(startOffset, offset);

@@ -4,12 +4,12 @@ import io.tidemark.client.Admin;
 import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.ClusterDescription;
-import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.GroupOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * <ol>
  *   <li>The log starts. Whatever let an application delete records, such as a snapshot, is then below the cut.
  *   <li>The groups' offsets. Whatever a group wrote before it committed one is then below the cut.
- *   <li>The topics once more, which shows those that were created or replaced during the second step.
+ *   <li>The topics once more, because that output may be in a topic that was created during the second step.
  *   <li>The ends.
  * </ol>
  */
@@ -36,6 +36,8 @@ final class Cuts {
 
     /** The writer holds the offsets of up to three cuts. */
     private static final int HEAP_PART = 16;
+
+    private static final int GROUPS_AT_ONCE = 16;
 
     private final Admin admin;
     private final Leaders leaders;
@@ -86,7 +88,7 @@ final class Cuts {
                         settings.includes(topic.name()) && !topic.partitions().isEmpty())
                 .toList();
         final ClusterDescription cluster = admin.describeCluster();
-        point.follow(topics, newCopy);
+        point.follow(topics, newCopy).forEach(leaders::release);
         bounds.keySet().removeIf(partition -> point.topic(partition.topicId()) == null);
         belowMinIsr.clear();
         final Map<TopicPartition, Integer> epochs = new HashMap<>();
@@ -127,26 +129,21 @@ final class Cuts {
     }
 
     private Map<UUID, List<TopicBackup.Commit>> readCommits() {
-        final Map<String, List<TopicBackup.Commit>> byName = new HashMap<>();
         final Map<UUID, List<TopicBackup.Commit>> byId = new HashMap<>();
-        for (TopicBackup topic : point.topics()) {
-            final List<TopicBackup.Commit> commits = new ArrayList<>();
-            byName.put(topic.name(), commits);
-            byId.put(topic.id(), commits);
-        }
+        point.topics().forEach(topic -> byId.put(topic.id(), new ArrayList<>()));
+        final List<String> all = admin.listConsumerGroups();
         final long bytesMax = Runtime.getRuntime().maxMemory() / HEAP_PART;
         long bytes = 0;
-        for (String group : admin.listConsumerGroups()) {
-            final Map<TopicPartition, OffsetAndMetadata> offsets =
-                    group.equals(RestoreMark.GROUP) ? Map.of() : admin.listConsumerGroupOffsets(group);
-            for (Map.Entry<TopicPartition, OffsetAndMetadata> entry : offsets.entrySet()) {
-                final List<TopicBackup.Commit> commits =
-                        byName.get(entry.getKey().topic());
-                final String metadata = entry.getValue().metadata();
-                if (commits != null) {
-                    commits.add(new TopicBackup.Commit(
-                            group, entry.getKey().partition(), entry.getValue().offset(), metadata));
-                    bytes += COMMIT_BYTES + metadata.length();
+        for (int from = 0; from < all.size(); from += GROUPS_AT_ONCE) {
+            final List<String> groups = all.subList(from, Math.min(all.size(), from + GROUPS_AT_ONCE));
+            final List<List<GroupOffset>> offsets = leaders.offsetsOf(groups);
+            for (int i = 0; i < groups.size(); i++) {
+                for (GroupOffset at : offsets.get(i)) {
+                    final List<TopicBackup.Commit> commits = byId.get(at.topicId());
+                    if (commits != null && at.partition() >= 0 && at.offset() >= 0) {
+                        commits.add(new TopicBackup.Commit(groups.get(i), at.partition(), at.offset(), at.metadata()));
+                        bytes += COMMIT_BYTES + at.metadata().length();
+                    }
                 }
             }
             if (bytes > bytesMax) {

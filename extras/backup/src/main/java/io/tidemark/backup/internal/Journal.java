@@ -219,6 +219,10 @@ final class Journal implements AutoCloseable {
     /** Deletes the records below an offset, and with them the points before a time. */
     void expire(long offset, long firstPointMs) {
         setNumber(FIRST_POINT, firstPointMs);
+        deleteBefore(offset);
+    }
+
+    void deleteBefore(long offset) {
         log.deleteRecordsBefore(offset);
     }
 

@@ -4,11 +4,17 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.agent.BarrierCall;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.CoordinatorRoute;
+import io.tidemark.client.internal.agent.GroupCall;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.client.internal.consumer.BatchReader;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -62,7 +68,7 @@ final class Leaders implements AutoCloseable {
         });
         context.agent()
                 .execute(() -> calls.forEach((name, call) -> {
-                    context.metadata().add(name.topic());
+                    context.metadata().borrow(name.topic());
                     context.calls().add(call);
                 }));
         final Map<TopicPartition, Integer> withoutEpochs = new HashMap<>();
@@ -90,15 +96,21 @@ final class Leaders implements AutoCloseable {
             BiConsumer<TopicPartition, TidemarkException> onFailure)
             throws InterruptedException {
         final Map<TopicPartition, Integer> unconfirmed = new HashMap<>();
-        final Map<TopicPartition, CompletableFuture<Long>> barriers = new HashMap<>();
-        for (TopicPartition name : names) {
-            if (belowMinIsr.contains(name)) {
-                unconfirmed.put(name, -1);
-            } else {
-                barriers.put(
-                        name, reader.consumer().readBarrierAsync(List.of(name)).thenApply(ends -> ends.get(name)));
-            }
-        }
+        final Map<TopicPartition, CompletableFuture<Long>> barriers = context.agent()
+                .inspect(() -> {
+                    final Map<TopicPartition, CompletableFuture<Long>> started = new HashMap<>();
+                    for (TopicPartition name : names) {
+                        context.metadata().borrow(name.topic());
+                        if (belowMinIsr.contains(name)) {
+                            unconfirmed.put(name, -1);
+                        } else {
+                            final BarrierCall call = new BarrierCall(
+                                    name, context, context.clock().nanoTime(), () -> {});
+                            started.put(name, context.calls().add(call).result());
+                        }
+                    }
+                    return started;
+                });
         final Map<TopicPartition, Long> ends = await(barriers, TIMEOUT_NS, (name, failure) -> {
             if (failure.reason() == ErrorCode.UNSUPPORTED_VERSION) {
                 unconfirmed.put(name, -1);
@@ -117,21 +129,51 @@ final class Leaders implements AutoCloseable {
             throws InterruptedException {
         final long deadlineNs = System.nanoTime() + timeoutNs;
         final Map<TopicPartition, T> found = new HashMap<>();
-        for (Map.Entry<TopicPartition, CompletableFuture<T>> entry : results.entrySet()) {
-            try {
-                found.put(entry.getKey(), entry.getValue().get(deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS));
-            } catch (TimeoutException e) {
-                final String text = "the leader or an in-sync replica does not reply";
-                onFailure.accept(entry.getKey(), new TidemarkException(ErrorCode.REQUEST_TIMED_OUT, text, null));
-            } catch (ExecutionException e) {
-                onFailure.accept(
-                        entry.getKey(),
-                        e.getCause() instanceof TidemarkException failure
-                                ? failure
-                                : new TidemarkException(ErrorCode.INTERNAL, String.valueOf(e.getCause()), e));
+        try {
+            for (Map.Entry<TopicPartition, CompletableFuture<T>> entry : results.entrySet()) {
+                final TopicPartition name = entry.getKey();
+                try {
+                    found.put(name, entry.getValue().get(deadlineNs - System.nanoTime(), TimeUnit.NANOSECONDS));
+                } catch (TimeoutException e) {
+                    final String text = "the leader or an in-sync replica does not reply";
+                    onFailure.accept(name, new TidemarkException(ErrorCode.REQUEST_TIMED_OUT, text, null));
+                } catch (ExecutionException e) {
+                    onFailure.accept(
+                            name,
+                            e.getCause() instanceof TidemarkException failure
+                                    ? failure
+                                    : new TidemarkException(ErrorCode.INTERNAL, String.valueOf(e.getCause()), e));
+                }
             }
+        } finally {
+            // A barrier has no deadline of its own.
+            results.values().forEach(result -> result.cancel(false));
         }
         return found;
+    }
+
+    /** Returns the offsets of groups, in their order. Unlike the admin's call, it does not list all topics for each. */
+    List<List<GroupOffset>> offsetsOf(List<String> groups) {
+        final long deadlineNs = context.clock().nanoTime() + context.requestTimeoutNs();
+        final List<GroupCall> calls = groups.stream()
+                .map(group ->
+                        new GroupCall(new GroupRequest.FetchOffsets(group), new CoordinatorRoute(context), deadlineNs))
+                .toList();
+        context.agent().execute(() -> calls.forEach(context.calls()::add));
+        return calls.stream()
+                .map(call -> {
+                    final GroupReply reply = context.agent().await(call.result());
+                    if (reply.code() != ErrorCode.NONE) {
+                        throw new TidemarkException(reply.code(), reply.code().text() + ": " + reply.message(), null);
+                    }
+                    return reply.offsets();
+                })
+                .toList();
+    }
+
+    /** Lets the client forget a deleted topic, unless the application uses it too. */
+    void release(String topic) {
+        context.agent().execute(() -> context.metadata().release(topic));
     }
 
     @Override

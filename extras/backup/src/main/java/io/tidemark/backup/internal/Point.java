@@ -22,7 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
@@ -36,8 +38,12 @@ final class Point {
     private static final int DELETED_MAX = 1_000;
     private static final long KEEP_DEFAULT_MS = Duration.ofDays(7).toMillis();
 
-    /** A topic that no longer exists, with the offset and the time of the last point that has it. */
-    record Deleted(String name, UUID id, long point, long timeMs) {}
+    /**
+     * A topic that no longer exists, with the offset and the time of the last point that has it.
+     *
+     * @param extent see {@link TopicBackup#extent}
+     */
+    record Deleted(String name, UUID id, long point, long timeMs, long extent) {}
 
     private final long createdMs;
     private final Map<UUID, TopicBackup> topics = new LinkedHashMap<>();
@@ -54,6 +60,8 @@ final class Point {
     private long keepMs = KEEP_DEFAULT_MS;
     private long damagedBelow;
     private List<String> excluded = List.of();
+    /** Tests for the topics that the last point has excluded, while a new writer has none of its own. Not stored. */
+    private Predicate<String> formerlyExcluded = name -> false;
 
     /** Creates the state of a backup that has no point yet. */
     Point(long createdMs) {
@@ -142,11 +150,14 @@ final class Point {
             abandoned.put(offset + 1, journalEnd);
         }
         keepMs = settings.keep() == null ? keepMs : settings.keep().toMillis();
+        final List<Pattern> former = excluded.stream().map(Pattern::compile).toList();
+        formerlyExcluded = name ->
+                former.stream().anyMatch(pattern -> pattern.matcher(name).matches());
         excluded = settings.excluded().stream().map(Object::toString).toList();
     }
 
-    /** Follows created, changed and deleted topics. */
-    void follow(List<TopicDescription> current, Supplier<Copy> newCopy) {
+    /** Follows created, changed and deleted topics. Returns the names that no topic has any longer. */
+    List<String> follow(List<TopicDescription> current, Supplier<Copy> newCopy) {
         final Map<UUID, TopicBackup> gone = new HashMap<>(topics);
         for (TopicDescription description : current) {
             gone.remove(description.topicId());
@@ -155,18 +166,24 @@ final class Point {
                     description.topicId(), id -> new TopicBackup(description.name(), id, config));
             topic.config(config);
             while (topic.partitions().size() < description.partitions().size()) {
-                // It had no record at the previous cut.
-                topic.addPartition(newCopy.get(), cutMs);
+                // A new partition had no record at the previous cut, unless the backup had only left it out.
+                final boolean wasLeftOut = formerlyExcluded.test(topic.name())
+                        || deleted.stream().anyMatch(other -> other.id().equals(topic.id()));
+                topic.addPartition(newCopy.get(), wasLeftOut ? 0 : cutMs);
             }
         }
         for (TopicBackup topic : gone.values()) {
             topics.remove(topic.id());
             if (topic.isInPoint()) {
-                deleted.add(0, new Deleted(topic.name(), topic.id(), offset, timeMs));
+                deleted.add(0, new Deleted(topic.name(), topic.id(), offset, timeMs, topic.extent()));
             }
         }
         deleted.removeIf(topic -> topics.containsKey(topic.id()));
         deleted.subList(Math.min(DELETED_MAX, deleted.size()), deleted.size()).clear();
+        return gone.values().stream()
+                .map(TopicBackup::name)
+                .filter(name -> topic(name) == null)
+                .toList();
     }
 
     /** {@code reason} applies unless the groups' offsets of this cut are taken. */
@@ -190,6 +207,7 @@ final class Point {
     }
 
     void onAppended(long newOffset, long newTimeMs) {
+        formerlyExcluded = name -> false;
         offset = newOffset;
         timeMs = newTimeMs;
         topics().forEach(TopicBackup::onInPoint);
@@ -212,7 +230,7 @@ final class Point {
                 instantOrNull(completeMs()),
                 topics().stream().map(TopicBackup::name).sorted().toList(),
                 topics().stream()
-                        .flatMap(topic -> topic.commits().stream().map(TopicBackup.Commit::group))
+                        .flatMap(topic -> topic.groupCommits().stream().map(TopicBackup.Commit::group))
                         .distinct()
                         .sorted()
                         .toList(),
@@ -251,6 +269,7 @@ final class Point {
                 out.writeLong(topic.id().getLeastSignificantBits());
                 out.writeLong(topic.point());
                 out.writeLong(topic.timeMs());
+                out.writeLong(topic.extent());
             }
             out.writeInt(abandoned.size());
             for (Map.Entry<Long, Long> range : abandoned.entrySet()) {
@@ -282,7 +301,11 @@ final class Point {
             }
             for (int left = in.readInt(); left > 0; left--) {
                 point.deleted.add(new Deleted(
-                        in.readUTF(), new UUID(in.readLong(), in.readLong()), in.readLong(), in.readLong()));
+                        in.readUTF(),
+                        new UUID(in.readLong(), in.readLong()),
+                        in.readLong(),
+                        in.readLong(),
+                        in.readLong()));
             }
             for (int left = in.readInt(); left > 0; left--) {
                 point.abandoned.put(in.readLong(), in.readLong());

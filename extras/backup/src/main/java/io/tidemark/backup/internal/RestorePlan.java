@@ -60,7 +60,7 @@ public final class RestorePlan {
 
     /** Keeps each offset within the restored log, so that no consumer resets its position and skips records. */
     private void addOffsets(TopicBackup topic) {
-        for (TopicBackup.Commit commit : topic.commits()) {
+        for (TopicBackup.Commit commit : topic.groupCommits()) {
             if (commit.partition() < topic.partitions().size()) {
                 final PartitionBackup partition = topic.partitions().get(commit.partition());
                 final long offset = Math.max(

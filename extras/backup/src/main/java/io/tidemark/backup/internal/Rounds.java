@@ -3,9 +3,11 @@ package io.tidemark.backup.internal;
 import io.tidemark.client.Client;
 import io.tidemark.client.OffsetAndTimestamp;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,8 @@ final class Rounds {
     private final Point point;
     private final WriterSettings settings;
     private final CopyProgress progress;
+    /** The new copies that have reached the old one's end once, in a read that was overtaken. */
+    private final Set<Copy> caughtUp = Collections.newSetFromMap(new WeakHashMap<>());
     /** The last cut. */
     private @Nullable Cut cut;
     /** The oldest cut that a partition has not reached. A long transaction or a backlog keeps it from each new one. */
@@ -63,6 +67,10 @@ final class Rounds {
         return nowNs + Math.max(durationNs, deadlineNs - nowNs);
     }
 
+    private long passDeadline(long deadlineNs) {
+        return atLeast(Math.max(PASS_NS_MIN, settings.interval().toNanos() / 4), deadlineNs);
+    }
+
     /** Returns whether another pass should follow. */
     private boolean pass(Cut to, long deadlineNs, boolean isLast) throws InterruptedException {
         final List<Copier.Task> tasks = new ArrayList<>();
@@ -83,7 +91,7 @@ final class Rounds {
         }
         final Set<PartitionBackup> overtaken;
         try (Copier copier = new Copier(client, journal, point.offset(), progress)) {
-            copier.copy(tasks, atLeast(Math.max(PASS_NS_MIN, settings.interval().toNanos() / 4), deadlineNs));
+            copier.copy(tasks, passDeadline(deadlineNs));
             hasSeenTransactions |= copier.hasSeenTransactions();
             overtaken = copier.overtaken();
         }
@@ -161,7 +169,14 @@ final class Rounds {
             final Copy next = partition.next();
             final Copy newest = next == null ? partition.copy() : next;
             if (newest.isBroken() || newest.id() < belowOffset || (next == null && newest.beganMs() < oldMs)) {
-                partition.renew(newCopy());
+                final Copy old = partition.copy();
+                final Copy fresh = newCopy();
+                partition.renew(fresh);
+                // Without a read, so that a partition that could never be read does not hold expiry back.
+                if (old.startOffset() == old.endOffset() && !old.isBroken()) {
+                    old.continueIn(fresh);
+                    partition.onRenewed(fresh);
+                }
             }
         }
     }
@@ -182,11 +197,22 @@ final class Rounds {
             return false;
         }
         final long journalEnd = journal.endOffset();
+        final Set<PartitionBackup> overtaken;
         try (Copier copier = new Copier(client, journal, point.offset(), progress)) {
-            copier.copy(tasks, atLeast(Math.max(PASS_NS_MIN, settings.interval().toNanos() / 4), deadlineNs));
+            copier.copy(tasks, passDeadline(deadlineNs));
+            overtaken = copier.overtaken();
         }
         tasks.removeIf(task -> task.copy().isBroken() || task.copy().endOffset() < task.toOffset());
-        tasks.forEach(task -> task.partition().onRenewed(task.copy()));
-        return !tasks.isEmpty() || journal.endOffset() > journalEnd;
+        boolean hasReplaced = false;
+        for (Copier.Task task : tasks) {
+            // What has replaced its missing records may be above the old copy's end until the next round.
+            if (task.partition().copy().isBroken()
+                    || !overtaken.contains(task.partition())
+                    || !caughtUp.add(task.copy())) {
+                task.partition().onRenewed(task.copy());
+                hasReplaced = true;
+            }
+        }
+        return hasReplaced || journal.endOffset() > journalEnd;
     }
 }

@@ -99,7 +99,7 @@ final class Selection {
     }
 
     private boolean hasRecords() {
-        return picks.stream().anyMatch(pick -> pick.topic.hadRecords());
+        return picks.stream().anyMatch(pick -> pick.topic.extent() > 0);
     }
 
     private Selection search(JournalReader reader) {
@@ -124,17 +124,26 @@ final class Selection {
                 .entrySet().stream().allMatch(entry -> pick(reader, point, entry.getKey(), entry.getValue()))) {
             picks.clear();
         }
+        final List<String> unfinished = picks.stream()
+                .filter(pick -> pick.topic.wasBeingRestored())
+                .map(pick -> pick.topic.name())
+                .toList();
+        if (!unfinished.isEmpty()) {
+            notes.add("at this point, a restore of " + shorten(unfinished) + " was unfinished, so their records,"
+                    + " settings and groups may be incomplete");
+        }
         picks.sort(Comparator.comparing(pick -> pick.topic.name()));
         return this;
     }
 
     private void pickAll(Point point) {
         point.topics().forEach(topic -> picks.add(new Pick(point, topic, topic.name())));
-        // An empty topic may only have taken the name of a deleted one.
+        // A topic of the same name may be a new one instead of the restored one.
         final List<String> names = point.deleted().stream()
+                .filter(earlier -> Stream.ofNullable(point.topic(earlier.name()))
+                        .noneMatch(topic -> topic.extent() >= earlier.extent()))
                 .map(Point.Deleted::name)
                 .distinct()
-                .filter(name -> Stream.ofNullable(point.topic(name)).noneMatch(TopicBackup::hadRecords))
                 .toList();
         final String deleted = shorten(names);
         if (picks.isEmpty()) {
@@ -151,21 +160,17 @@ final class Selection {
     /** Returns whether a topic of that name was found. */
     private boolean pick(JournalReader reader, Point point, String name, String target) {
         final RestoreMark mark = marks.get(target);
-        Point chosen = mark == null ? point : at(reader, mark.point());
-        for (Point.Deleted earlier : point.deleted()) {
-            final TopicBackup topic = chosen.topic(name);
-            if (!earlier.name().equals(name) || earlier.point() >= chosen.offset()) {
-                continue;
-            }
-            if (mark != null || request.until() != null || (topic != null && topic.hadRecords())) {
-                notes.add("an earlier topic named " + name + " was deleted; restore that one with --until-time "
-                        + Instant.ofEpochMilli(earlier.timeMs()));
-                break;
-            }
-            final Point candidate = at(reader, earlier.point());
-            final TopicBackup older = candidate.topic(name);
-            chosen = topic == null || (older != null && older.hadRecords()) ? candidate : chosen;
-        }
+        final List<Point.Deleted> earlier = point.deleted().stream()
+                .filter(topic -> topic.name().equals(name))
+                .toList();
+        final Point chosen = mark != null
+                ? at(reader, mark.point())
+                : request.until() != null ? point : at(reader, lastPointOf(name, point, earlier));
+        earlier.stream()
+                .filter(topic -> topic.point() < chosen.offset())
+                .findFirst()
+                .ifPresent(topic -> notes.add("an earlier topic named " + name
+                        + " was deleted; restore that one with --until-time " + Instant.ofEpochMilli(topic.timeMs())));
         final TopicBackup topic = chosen.topic(name);
         if (topic == null) {
             summary = "has no topic " + name + " at " + Instant.ofEpochMilli(point.timeMs())
@@ -176,6 +181,34 @@ final class Selection {
         }
         picks.add(new Pick(chosen, topic, target));
         return true;
+    }
+
+    /**
+     * Chooses among the topics that had a name. An application may have created a deleted topic again, so the newest
+     * one with records counts only if no earlier one was larger.
+     */
+    private static long lastPointOf(String name, Point last, List<Point.Deleted> earlier) {
+        final List<Point.Deleted> all = new ArrayList<>(earlier);
+        final TopicBackup current = last.topic(name);
+        if (current != null) {
+            all.add(0, new Point.Deleted(name, current.id(), last.offset(), last.timeMs(), current.extent()));
+        }
+        final List<Point.Deleted> used =
+                all.stream().filter(topic -> topic.extent() > 0).toList();
+        if (used.isEmpty()) {
+            return all.isEmpty() ? last.offset() : all.get(0).point();
+        }
+        if (used.stream().anyMatch(topic -> topic.extent() > used.get(0).extent())) {
+            final List<String> choices = used.stream()
+                    .map(topic -> "--until-time " + Instant.ofEpochMilli(topic.timeMs()) + " for one with about "
+                            + topic.extent() + " offsets")
+                    .toList();
+            throw new BackupException(
+                    "several topics had the name " + name + ", and the newest is not the largest; add one of "
+                            + shorten(choices),
+                    null);
+        }
+        return used.get(0).point();
     }
 
     /** Topics that were deleted together share their point. */

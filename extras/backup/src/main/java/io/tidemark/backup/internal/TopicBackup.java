@@ -68,6 +68,18 @@ final class TopicBackup {
         return commits;
     }
 
+    /** Returns the commits without the mark of a restore. */
+    List<Commit> groupCommits() {
+        return commits.stream()
+                .filter(commit -> !commit.group().equals(RestoreMark.GROUP))
+                .toList();
+    }
+
+    /** Returns whether the topic was the unfinished work of a restore. */
+    boolean wasBeingRestored() {
+        return groupCommits().size() < commits.size();
+    }
+
     void commits(List<Commit> current) {
         commits = current;
     }
@@ -81,8 +93,15 @@ final class TopicBackup {
         isInPoint = true;
     }
 
-    boolean hadRecords() {
-        return partitions.stream().anyMatch(partition -> partition.copy().endOffset() > 0);
+    /**
+     * Returns the sum of the end offsets, less one if its restore was unfinished. A topic with a lower number cannot be
+     * the restored successor of one with a higher number.
+     */
+    long extent() {
+        final long offsets = partitions.stream()
+                .mapToLong(partition -> partition.copy().endOffset())
+                .sum();
+        return Math.max(0, wasBeingRestored() ? offsets - 1 : offsets);
     }
 
     long sizeBytes() {

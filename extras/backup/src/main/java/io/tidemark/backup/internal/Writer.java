@@ -8,6 +8,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.WriterFencedException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,6 +18,9 @@ public final class Writer implements AutoCloseable {
 
     /** Expiry downloads a point, so it runs this often per {@code keep}: hourly, by default. */
     private static final int EXPIRIES_PER_KEEP = 7 * 24;
+
+    private static final long PAUSE_NS_MIN = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long PAUSE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     private final BackupStore store;
     private final String clusterId;
@@ -45,6 +49,10 @@ public final class Writer implements AutoCloseable {
             journal.upload();
             try (JournalReader reader = new JournalReader(store, clusterId)) {
                 final Point last = reader.last(true);
+                if (last == null && Journal.firstPointMs(reader.summary().positions(), 0) == 0) {
+                    // No point needs what earlier writers have left, which may fill the store.
+                    journal.deleteBefore(journal.endOffset());
+                }
                 final Point point = last == null ? new Point(settings.nowMs()) : last;
                 point.continueAt(journal.endOffset(), settings);
                 return new Writer(client, store, clusterId, settings, journal, point);
@@ -61,7 +69,7 @@ public final class Writer implements AutoCloseable {
         try (BackupStore store = BackupStore.open(settings.location())) {
             final String clusterId = client.admin().describeCluster().clusterId();
             store.register(clusterId, true);
-            try (Writer writer = takeOver(client, store, clusterId, settings)) {
+            try (Writer writer = takeOver(client, store, clusterId, besideWriter(store, clusterId, settings))) {
                 if (settings.copiesAgain()) {
                     writer.copyAgain();
                 }
@@ -69,6 +77,17 @@ public final class Writer implements AutoCloseable {
             }
         } catch (StorageException e) {
             throw explained(e, settings);
+        }
+    }
+
+    /** A run that only steps in for a running writer leaves out the same topics, unless it names its own. */
+    private static WriterSettings besideWriter(BackupStore store, String clusterId, WriterSettings settings) {
+        if (!settings.excluded().isEmpty() || !store.hasJournal(clusterId)) {
+            return settings;
+        }
+        try (JournalReader reader = new JournalReader(store, clusterId)) {
+            final Point last = Journal.isLeased(reader.summary(), settings.nowMs()) ? reader.last(true) : null;
+            return last == null ? settings : settings.excluding(last.excluded());
         }
     }
 
@@ -89,17 +108,23 @@ public final class Writer implements AutoCloseable {
     }
 
     private BackupDescription runUntilComplete(long startMs) throws InterruptedException {
-        while (true) {
+        final long intervalNs = settings.interval().toNanos();
+        long progressNs = System.nanoTime();
+        for (long pauseNs = PAUSE_NS_MIN; ; pauseNs = Math.min(2 * pauseNs, PAUSE_NS_MAX)) {
             final Map<PartitionBackup, Long> ends = new HashMap<>();
             point.partitions().forEach(each -> ends.put(each, each.copy().endOffset()));
-            final BackupDescription description =
-                    round(System.nanoTime() + settings.interval().toNanos());
+            final BackupDescription description = round(System.nanoTime() + intervalNs);
             final boolean isCatchingUp = point.partitions().stream()
                     .anyMatch(each -> each.completeMs() < startMs
                             && each.copy().endOffset()
                                     > ends.getOrDefault(each, each.copy().startOffset()));
-            if (!renew(System.nanoTime() + settings.interval().toNanos()) && !isCatchingUp) {
+            if (renew(System.nanoTime() + intervalNs) || isCatchingUp) {
+                progressNs = System.nanoTime();
+            } else if (point.completeMs() >= startMs || System.nanoTime() - progressNs >= intervalNs) {
                 return description;
+            } else {
+                // A leader may be restarting.
+                TimeUnit.NANOSECONDS.sleep(pauseNs);
             }
         }
     }

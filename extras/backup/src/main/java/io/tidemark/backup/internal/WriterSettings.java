@@ -46,6 +46,12 @@ public record WriterSettings(
         }
     }
 
+    WriterSettings excluding(List<String> regexes) {
+        final List<Pattern> patterns = regexes.stream().map(Pattern::compile).toList();
+        return new WriterSettings(
+                location, interval, keep, patterns, workDirectory, copiesAgain, progress, onPoint, wallClock);
+    }
+
     boolean includes(String topic) {
         return excluded.stream().noneMatch(pattern -> pattern.matcher(topic).matches());
     }

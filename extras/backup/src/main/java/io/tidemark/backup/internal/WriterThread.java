@@ -98,7 +98,7 @@ public final class WriterThread {
             LOG.info("another writer has taken the backup over: location={}", settings.location());
             closeWriter();
             return System.nanoTime() + intervalNs;
-        } catch (RuntimeException | OutOfMemoryError e) {
+        } catch (RuntimeException | Error e) {
             if (closing.getCount() > 0) {
                 onFailure(e);
             }

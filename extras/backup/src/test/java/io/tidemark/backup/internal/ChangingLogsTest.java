@@ -20,6 +20,7 @@ import io.tidemark.log.Log;
 import io.tidemark.log.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -201,7 +202,8 @@ class ChangingLogsTest extends OneBroker {
             pair.brokers.stop(2);
             awaitIsr(pair, "strict", 1);
 
-            final BackupDescription point = store.backup().runOnce(pair.client());
+            final BackupDescription point =
+                    store.backup().interval(Duration.ofSeconds(5)).runOnce(pair.client());
 
             assertEquals(records, store.restored(cluster, "strict", point).subList(1, 11));
         }

@@ -67,10 +67,6 @@ final class Cluster implements AutoCloseable {
         return client.admin();
     }
 
-    String id() {
-        return admin().describeCluster().clusterId();
-    }
-
     static byte[] bytes(Object text) {
         return text.toString().getBytes(UTF_8);
     }

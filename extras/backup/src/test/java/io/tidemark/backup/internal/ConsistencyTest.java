@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 /** What the topics and groups of one point have in common, while applications write. */
 @Tag("slow")
 class ConsistencyTest extends OneBroker {
-    private static final int POINTS = Boolean.getBoolean("tidemark.long") ? 100 : 6;
+    private static final int POINTS = Boolean.getBoolean("tidemark.long") ? 100 : 10;
 
     private Producer transactional(String id) {
         return cluster.client()

@@ -10,10 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
+import io.tidemark.client.NewTopic;
 import io.tidemark.log.RemoteStoreException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -50,6 +52,55 @@ class ExpiryTest extends OneBroker {
             assertEquals(contents.get(step), store.restored(cluster, "orders", points.get(step)));
         }
         assertThrows(BackupException.class, () -> store.restored(cluster, "orders", points.get(4)));
+    }
+
+    @Test
+    void shouldExpireBesideAPartitionThatItCouldNeverRead() throws InterruptedException {
+        try (Cluster pair = new Cluster(root.resolve("pair"), 2);
+                Writer writer = store.writer(pair)) {
+            pair.admin()
+                    .createTopic(NewTopic.builder("offline")
+                            .assignment(List.of(List.of(2)))
+                            .build());
+            pair.admin()
+                    .createTopic(NewTopic.builder("large")
+                            .assignment(List.of(List.of(1)))
+                            .build());
+            pair.brokers.stop(2);
+            await("one broker", () -> pair.admin().describeCluster().brokers().size() == 1);
+            pair.fillLarge("large", "a", 10);
+
+            for (int week = 0; week < 5; week++) {
+                round(writer);
+                renew(writer);
+                store.advanceClock(Duration.ofDays(8));
+            }
+
+            assertTrue(round(writer).sizeBytes() < 3_500_000);
+        }
+    }
+
+    @Test
+    void shouldKeepTheOldCopyWhileTheNewOneLacksACompactedKey() throws InterruptedException {
+        cluster.admin().createTopic(Cluster.compacted("users", 1).build());
+        try (Writer writer = store.writer(cluster)) {
+            cluster.fill("users", "key", 1);
+            round(writer);
+            await("a compaction", () -> {
+                cluster.fill("users", "key", 50);
+                return !cluster.dump("users").get(1).startsWith("0@0 ");
+            });
+            writer.copyAgain();
+            renew(writer);
+            // The partition is deleted before the next pass can read it.
+            store.beforeCopy(() -> cluster.admin().deleteTopic("users"));
+            final BackupDescription point = round(writer);
+
+            assertEquals(
+                    Set.of("key0"),
+                    cluster.state(store.restoreCopy(cluster, "users", point.lastPoint()))
+                            .keySet());
+        }
     }
 
     @Test

@@ -9,6 +9,8 @@ import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.Restore;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -70,6 +72,52 @@ class RestoreChoiceTest extends OneBroker {
             assertEquals(original, cluster.dump("orders"));
             assertEquals(5, cluster.committed("billing", "orders"));
         }
+    }
+
+    @Test
+    void shouldAskIfADeletedTopicWasCreatedAgainAndWrittenTo() throws InterruptedException {
+        try (Writer writer = store.writer(cluster)) {
+            cluster.fill("orders", "a", 100);
+            final Instant last = round(writer).lastPoint();
+            cluster.admin().deleteTopic("orders");
+            cluster.admin().createTopic("orders", 1, 1);
+            cluster.fill("orders", "b", 3);
+            round(writer);
+            final String advice = "--until-time " + last + " for one with about 100 offsets";
+
+            assertRejected(store.restore().topic("orders", "copy"), advice);
+            cluster.admin().deleteTopic("orders");
+            assertTrue(store.restore().plan(cluster.client()).notes().toString().contains("[orders]"));
+            round(writer);
+            assertRejected(store.restore().topic("orders"), advice);
+        }
+    }
+
+    @Test
+    void shouldAskIfTheBackupHasAnUnfinishedRestoreOfTheTopic() throws InterruptedException {
+        try (Writer writer = store.writer(cluster)) {
+            cluster.fill("orders", "a", 100);
+            final Instant last = round(writer).lastPoint();
+            cluster.admin().deleteTopic("orders");
+            store.restore().topic("orders").plan(cluster.client()).run();
+            cluster.commit(RestoreMark.GROUP, "orders", 0);
+            assertEquals(List.of(), round(writer).groups());
+            cluster.admin().deleteTopic("orders");
+
+            assertRejected(store.restore().topic("orders"), "--until-time " + last);
+            final Restore all = store.restore().plan(cluster.client());
+            assertTrue(all.notes().toString().contains("was unfinished"), all.notes()::toString);
+            assertEquals(List.of(), all.groups());
+        }
+    }
+
+    @Test
+    void shouldDescribeTheOtherBackupsIfOneIsCorrupt() throws InterruptedException, IOException {
+        final BackupDescription intact = store.backup().runOnce(cluster.client());
+        Files.writeString(store.directory.resolve("clusters/old"), "old");
+        Files.writeString(Files.createDirectory(store.directory.resolve("old")).resolve("manifest"), "corrupt");
+
+        assertEquals(List.of(intact), Backup.describe(store.location));
     }
 
     @Test

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.Restore;
+import io.tidemark.client.Client;
 import io.tidemark.log.RemoteLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -79,8 +80,13 @@ final class Store implements AutoCloseable {
     }
 
     Writer writer(Cluster cluster) throws InterruptedException {
-        objects.register(cluster.id(), true);
-        return Writer.takeOver(cluster.client(), objects, cluster.id(), settings());
+        return writer(cluster.client());
+    }
+
+    Writer writer(Client client) throws InterruptedException {
+        final String clusterId = client.admin().describeCluster().clusterId();
+        objects.register(clusterId, true);
+        return Writer.takeOver(client, objects, clusterId, settings());
     }
 
     /** Makes a point, however long the copy takes. */

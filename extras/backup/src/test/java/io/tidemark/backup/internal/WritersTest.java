@@ -4,6 +4,7 @@ import static io.tidemark.backup.internal.Store.round;
 import static io.tidemark.watchdog.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,8 +12,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
+import io.tidemark.client.Client;
+import io.tidemark.client.IsolationLevel;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.internal.consumer.BatchReader;
 import io.tidemark.log.WriterFencedException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -71,6 +76,68 @@ class WritersTest extends OneBroker {
         assertEquals(cluster.dump("orders"), store.restored(cluster, "orders", whole));
         // The first half was copied once, and a part of the second half twice.
         assertTrue(whole.sizeBytes() > 5_000_000 && whole.sizeBytes() < 6_000_000, whole::toString);
+    }
+
+    @Test
+    void shouldExcludeWhatARunningWriterExcludes() throws InterruptedException {
+        cluster.admin().createTopic("metrics", 1, 1);
+        try (Backup running =
+                store.backup().exclude("metrics").onPoint(latest::set).start(cluster.client())) {
+            await("a point", () -> latest.get() != null && running.isWriter());
+
+            assertEquals(
+                    List.of("orders"), store.backup().runOnce(cluster.client()).topics());
+        }
+        try (Producer open = cluster.client()
+                        .producer(
+                                ProducerConfig.builder().transactionalId("open").build());
+                Writer writer = store.writer(cluster)) {
+            open.beginTransaction();
+            open.send("metrics", null, new byte[1]).join();
+
+            // The topic is not new, so no earlier point vouches for it.
+            assertNull(writer.round(System.nanoTime()).completeUpTo());
+        }
+    }
+
+    @Test
+    void shouldLetTheClientForgetOnlyTheDeletedTopicsThatTheApplicationDoesNotUse() throws InterruptedException {
+        try (Client second = Client.connect(cluster.brokers.broker(1).address());
+                Writer writer = store.writer(second);
+                BatchReader reader = Leaders.openReader(second, IsolationLevel.READ_COMMITTED)) {
+            cluster.admin().createTopic("temporary", 1, 1);
+            round(writer);
+            second.consumer().assign("orders");
+            List.of("orders", "temporary").forEach(cluster.admin()::deleteTopic);
+
+            round(writer);
+
+            await("the release", () -> reader.context().agent().view().topic("temporary") == null);
+            assertNotNull(reader.context().agent().view().topic("orders"));
+        }
+    }
+
+    @Test
+    void shouldWaitInASingleRunForALeaderThatRestarts() throws InterruptedException {
+        try (Cluster pair = new Cluster(root.resolve("pair"), 2)) {
+            pair.admin()
+                    .createTopic(NewTopic.builder("single")
+                            .assignment(List.of(List.of(2)))
+                            .build());
+            pair.fill("single", "a", 10);
+            pair.brokers.stop(2);
+            await("one broker", () -> pair.admin().describeCluster().brokers().size() == 1);
+
+            final BackupDescription point = store.backup()
+                    .onPoint(each -> {
+                        if (!pair.brokers.isRunning(2)) {
+                            pair.start(2);
+                        }
+                    })
+                    .runOnce(pair.client());
+
+            assertEquals(List.of(), point.behind());
+        }
     }
 
     @Test

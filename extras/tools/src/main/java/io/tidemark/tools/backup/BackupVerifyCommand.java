@@ -35,7 +35,7 @@ final class BackupVerifyCommand extends LocationCommand {
             rows.add("remedy", "'tidemark backup restore --accept-loss' restores what is left of an earlier point");
         } else {
             rows.add("result", "the last restore point is not intact");
-            rows.add("remedy", "if the cluster has the records, 'tidemark backup run --once --full' makes a new copy");
+            rows.add("remedy", "if the cluster has the records, add --once --full to your 'tidemark backup run'");
             rows.add("remedy", "otherwise, 'tidemark backup restore --accept-loss' restores what is left");
         }
     }

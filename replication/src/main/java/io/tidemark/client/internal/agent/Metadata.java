@@ -28,6 +28,7 @@ public final class Metadata {
     private static final int GONE_MISSES = 40;
 
     private final Set<String> topics = new HashSet<>();
+    private final Set<String> borrowed = new HashSet<>();
     private final Map<String, Integer> misses = new HashMap<>();
     private final Set<String> denied = new HashSet<>();
     private final Supplier<Principal> principal;
@@ -92,8 +93,25 @@ public final class Metadata {
 
     /** Includes a topic in future refreshes. */
     public void add(String topic) {
+        borrowed.remove(topic);
         if (topics.add(topic)) {
             refresh();
+        }
+    }
+
+    /** Like {@link #add}, for a reader of all topics, which {@linkplain #release releases} the deleted ones. */
+    public void borrow(String topic) {
+        if (topics.add(topic)) {
+            borrowed.add(topic);
+            refresh();
+        }
+    }
+
+    /** Forgets a topic that was only borrowed. */
+    public void release(String topic) {
+        if (borrowed.contains(topic)) {
+            remove(topic);
+            view = view.without(topic);
         }
     }
 
@@ -120,6 +138,7 @@ public final class Metadata {
     /** Stops refreshing a topic that does not exist. */
     public void remove(String topic) {
         topics.remove(topic);
+        borrowed.remove(topic);
         misses.remove(topic);
     }
 

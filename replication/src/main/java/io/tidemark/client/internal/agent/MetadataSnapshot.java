@@ -42,6 +42,14 @@ public final class MetadataSnapshot {
                 .toList();
     }
 
+    MetadataSnapshot without(String topic) {
+        final Map<String, TopicDescription> otherTopics = new HashMap<>(topics);
+        final Map<String, Set<UUID>> otherIds = new HashMap<>(formerIds);
+        otherTopics.remove(topic);
+        otherIds.remove(topic);
+        return new MetadataSnapshot(cluster, otherTopics, otherIds);
+    }
+
     public ClusterDescription cluster() {
         return cluster;
     }

@@ -84,7 +84,7 @@ public final class BatchReader implements AutoCloseable {
     public void assign(Map<TopicPartition, Position> positions) {
         context.agent()
                 .execute(() ->
-                        positions.keySet().forEach(name -> context.metadata().add(name.topic())));
+                        positions.keySet().forEach(name -> context.metadata().borrow(name.topic())));
         assignment.replace(positions.keySet());
         positions.forEach(this::seek);
     }
