@@ -6,11 +6,13 @@ import io.tidemark.client.Client;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import java.io.IOException;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.agrona.collections.LongArrayList;
 import org.openjdk.jmh.annotations.AuxCounters;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -28,8 +30,8 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Fills a topic, backs it up to a directory and restores it, with three brokers in this JVM and a client over TCP. A
- * neighbour sends 1,000 records per second to a topic of its own, first alone and then during the backup. Read the
- * figures of each iteration, because JMH's summary has their sums.
+ * neighbour sends 1,000 records per second to a topic of its own, alone, while every core only spins, and during
+ * the backup. Read the figures of each iteration, because JMH's summary has their sums.
  */
 @Fork(1)
 @Warmup(iterations = 1)
@@ -57,6 +59,7 @@ public class BackupBenchmark {
         public double backupMbPerSecond;
         public double restoreMbPerSecond;
         public double p99AloneMs;
+        public double p99BesideBusyCoresMs;
         public double p99DuringBackupMs;
     }
 
@@ -86,8 +89,13 @@ public class BackupBenchmark {
                 long endNs = System.nanoTime() + ALONE_NS;
                 figures.p99AloneMs = p99Ms(neighbour, () -> System.nanoTime() - endNs > 0);
             }
+            long busyUntilNs = System.nanoTime() + ALONE_NS;
+            CompletableFuture<Double> p99 =
+                    CompletableFuture.supplyAsync(() -> p99Ms(neighbour, () -> System.nanoTime() - busyUntilNs > 0));
+            spinOnAllCores(busyUntilNs);
+            figures.p99BesideBusyCoresMs = p99.join();
             CompletableFuture<Boolean> copied = new CompletableFuture<>();
-            CompletableFuture<Double> p99 = CompletableFuture.supplyAsync(() -> p99Ms(neighbour, copied::isDone));
+            p99 = CompletableFuture.supplyAsync(() -> p99Ms(neighbour, copied::isDone));
             startNs = System.nanoTime();
             try {
                 Backup.builder(location).workDirectory(directory.path()).runOnce(client);
@@ -117,6 +125,21 @@ public class BackupBenchmark {
             for (long i = 0; i < records; i++) {
                 var unused = producer.send(new ProducerRecord("orders", (int) (i % PARTITIONS), null, value));
             }
+        }
+    }
+
+    private static void spinOnAllCores(long untilNs) throws InterruptedException {
+        Runnable spin = () -> {
+            while (System.nanoTime() - untilNs < 0) {
+                Thread.onSpinWait();
+            }
+        };
+        List<Thread> threads = Stream.generate(() -> new Thread(spin))
+                .limit(Runtime.getRuntime().availableProcessors())
+                .toList();
+        threads.forEach(Thread::start);
+        for (Thread thread : threads) {
+            thread.join();
         }
     }
 
