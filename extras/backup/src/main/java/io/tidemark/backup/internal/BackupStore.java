@@ -104,6 +104,12 @@ public final class BackupStore implements AutoCloseable {
                             null);
                 }
             }
+            if (ids.isEmpty() && exists(Manifest.KEY)) {
+                throw new BackupException(
+                        "the location is one cluster's part of a backup, or the archive of a log: location=" + location
+                                + "; for a backup, give the location above it, which has the directory 'clusters'",
+                        null);
+            }
         } catch (IOException e) {
             throw failed("read", e);
         }

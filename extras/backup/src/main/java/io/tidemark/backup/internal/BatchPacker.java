@@ -18,8 +18,8 @@ import org.agrona.DirectBuffer;
 import org.agrona.MutableDirectBuffer;
 
 /**
- * Packs records into large batches at their original offsets. Unlike a {@code BatchBuilder}, it can leave offsets without
- * a record. A batch gets the last codec that any of its records had.
+ * Packs records into large batches at their original offsets. Unlike a {@code BatchBuilder}, it can leave offsets
+ * without a record. A batch gets the last codec that any of its records had.
  */
 final class BatchPacker {
     /** The size of the records of a batch before compression, unless it has only one. */

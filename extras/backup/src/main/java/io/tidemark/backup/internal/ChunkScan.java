@@ -70,7 +70,7 @@ final class ChunkScan implements JournalReader.Handler {
     @Override
     public void onDamage(DamagedObjectException damage) {
         lastProblem = JournalReader.problemOf(damage);
-        if (problems.size() < PROBLEMS_MAX) {
+        if (problems.size() < PROBLEMS_MAX && !problems.contains(lastProblem)) {
             problems.add(lastProblem);
         }
     }

@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The writer's side of a cluster's journal, which is a standalone log whose archive is the backup. Opening it fences the
- * previous writer. The names of the log's reader positions hold two numbers that others read from the manifest.
+ * The writer's side of a cluster's journal, which is a standalone log whose archive is the backup. Opening it fences
+ * the previous writer. The names of the log's reader positions hold two numbers that others read from the manifest.
  */
 final class Journal implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
@@ -183,8 +183,8 @@ final class Journal implements AutoCloseable {
     }
 
     /**
-     * Waits for the store if enough was appended. That amount follows the store's speed, so that a slow store still gets
-     * a point in each round, and its writer keeps the lease.
+     * Waits for the store if enough was appended. That amount follows the store's speed, so that a slow store still
+     * gets a point in each round, and its writer keeps the lease.
      */
     void limitBacklog() throws InterruptedException {
         if (waitingBytes >= windowBytes) {

@@ -46,9 +46,11 @@ final class JournalReader implements AutoCloseable {
         return summary;
     }
 
-    /** Returns the problem that an error of the archive states, without its advice, which is for a log. */
+    /** Returns the problem that an error of the archive states, without the advice and the offsets of its log. */
     static String problemOf(Throwable failure) {
-        return String.valueOf(failure.getMessage()).split(";", 2)[0];
+        return String.valueOf(failure.getMessage())
+                .split(";|, fromOffset=", 2)[0]
+                .replace("the archive", "the backup");
     }
 
     private <T> T translated(Supplier<T> read) {

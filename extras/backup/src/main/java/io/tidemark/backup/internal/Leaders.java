@@ -88,7 +88,7 @@ final class Leaders implements AutoCloseable {
 
     /**
      * Returns end offsets above every record that was committed before the call. A partition that is below min ISR
-     * commits nothing, and confirms no barrier. Its high watermark stands in, as does that of a broker without barriers.
+     * commits nothing, and confirms no barrier. Its high watermark is used, also for a broker without barriers.
      */
     Map<TopicPartition, Long> ends(
             Collection<TopicPartition> names,

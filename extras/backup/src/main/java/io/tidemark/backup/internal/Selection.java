@@ -67,7 +67,7 @@ final class Selection {
         }
         throw new BackupException(
                 offers.isEmpty()
-                        ? "nothing can be restored from " + store.location() + ": " + summarize(searched)
+                        ? "the backup at " + store.location() + " lacks what was asked for: " + summarize(searched)
                         : "the backups of several clusters have the topics: " + summarize(offers)
                                 + "; choose one with --cluster",
                 null);
@@ -174,13 +174,20 @@ final class Selection {
         final TopicBackup topic = chosen.topic(name);
         if (topic == null) {
             summary = "has no topic " + name + " at " + Instant.ofEpochMilli(point.timeMs())
-                    + (notes.isEmpty()
-                            ? "; 'tidemark backup describe' lists its topics"
-                            : "; " + String.join("; ", notes));
+                    + (notes.isEmpty() ? ", but has " + shorten(namesIn(point)) : "; " + String.join("; ", notes));
             return false;
         }
         picks.add(new Pick(chosen, topic, target));
         return true;
+    }
+
+    private static List<String> namesIn(Point point) {
+        return Stream.concat(
+                        point.topics().stream().map(TopicBackup::name),
+                        point.deleted().stream().map(Point.Deleted::name))
+                .distinct()
+                .sorted()
+                .toList();
     }
 
     /**
@@ -200,11 +207,12 @@ final class Selection {
         }
         if (used.stream().anyMatch(topic -> topic.extent() > used.get(0).extent())) {
             final List<String> choices = used.stream()
-                    .map(topic -> "--until-time " + Instant.ofEpochMilli(topic.timeMs()) + " for one with about "
-                            + topic.extent() + " offsets")
+                    .map(topic -> "--until-time " + Instant.ofEpochMilli(topic.timeMs()) + " (offsets=" + topic.extent()
+                            + ")")
                     .toList();
             throw new BackupException(
-                    "several topics had the name " + name + ", and the newest is not the largest; add one of "
+                    "several topics had the name " + name
+                            + ", and an earlier one had more records than the newest; choose one with "
                             + shorten(choices),
                     null);
         }

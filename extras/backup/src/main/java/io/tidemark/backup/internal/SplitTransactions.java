@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Finds the committed transactions that have records on both sides of a cut, and omits them from the point. Single use.
  *
  * <p>Such a transaction was decided after the cut began, so its markers are above the high watermarks that were read
- * before the cut. It was decided before the copies reached the cut, so its records are below a later barrier. The search
- * reads the logs between those two. A marker has the transaction's number, and its first offset in that partition.
+ * before the cut. It was decided before the copies reached the cut, so its records are below a later barrier. The
+ * search reads the logs between those two. A marker has the transaction's number, and its first offset in that log.
  */
 final class SplitTransactions implements BatchReader.Handler {
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(200);

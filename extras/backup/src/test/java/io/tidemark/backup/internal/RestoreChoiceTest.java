@@ -83,7 +83,7 @@ class RestoreChoiceTest extends OneBroker {
             cluster.admin().createTopic("orders", 1, 1);
             cluster.fill("orders", "b", 3);
             round(writer);
-            final String advice = "--until-time " + last + " for one with about 100 offsets";
+            final String advice = "--until-time " + last + " (offsets=100)";
 
             assertRejected(store.restore().topic("orders", "copy"), advice);
             cluster.admin().deleteTopic("orders");
@@ -185,6 +185,8 @@ class RestoreChoiceTest extends OneBroker {
 
         assertEquals(List.of("orders"), backup.topics());
         assertRejected(store.restore().topic("metrics.cpu"), "has no topic metrics.cpu");
+        assertRejected(store.restore().topic("order"), "but has [orders]");
+        assertRejected(Restore.builder(backup.location()), "give the location above it");
         assertTrue(store.restore().plan(cluster.client()).notes().toString().contains("metrics.*"));
     }
 }

@@ -63,7 +63,9 @@ final class BackupRestoreCommand extends LocationCommand {
             description = "Continue past missing or corrupt objects. Their offsets are marked as lost.")
     private boolean acceptLoss;
 
-    @Option(names = "--dry-run", description = "Check and print the plan, and change nothing.")
+    @Option(
+            names = "--dry-run",
+            description = "Print the plan, and change nothing. It downloads no records; verify checks those.")
     private boolean dryRun;
 
     @Override
@@ -72,7 +74,11 @@ final class BackupRestoreCommand extends LocationCommand {
         try (Client client = cluster.connect()) {
             Restore plan = builder.onProgress(new ProgressLines(err(), "read")).plan(client);
             if (!isJson()) {
-                addPlan(new Rows(out()), plan);
+                Rows rows = new Rows(out());
+                addPlan(rows, plan);
+                if (!dryRun) {
+                    rows.add("note", "if this is interrupted, the topics are unfinished until you run it again");
+                }
                 out().flush();
             }
             Restore.Result result = dryRun ? null : plan.run();
@@ -129,6 +135,9 @@ final class BackupRestoreCommand extends LocationCommand {
             return;
         }
         rows.addEach("LOST", result.lost(), Rows::gap);
+        if (!result.lost().isEmpty()) {
+            rows.add("note", "consumers report these offsets as salvaged, and a group then continues after them");
+        }
         rows.add(
                 "restored",
                 Rows.count(plan.topics().size(), "topic") + " and "

@@ -31,7 +31,7 @@ final class BackupVerifyCommand extends LocationCommand {
         if (result.problems().isEmpty()) {
             rows.add("result", "every restore point is intact");
         } else if (result.isLastPointIntact()) {
-            rows.add("result", "the last restore point is intact, but earlier ones may lack records");
+            rows.add("result", "the last restore point is intact; earlier ones may lack records until they expire");
             rows.add("remedy", "'tidemark backup restore --accept-loss' restores what is left of an earlier point");
         } else {
             rows.add("result", "the last restore point is not intact");
