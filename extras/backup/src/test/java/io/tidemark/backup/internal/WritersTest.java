@@ -41,6 +41,12 @@ class WritersTest extends OneBroker {
         return at.backup().interval(INTERVAL).onPoint(latest::set).start(cluster.client());
     }
 
+    private Backup startAsWriter() {
+        final Backup backup = start(store);
+        awaitComplete();
+        return backup;
+    }
+
     private BackupDescription awaitComplete() {
         final Instant now = Instant.now();
         await(
@@ -157,15 +163,17 @@ class WritersTest extends OneBroker {
 
     @Test
     void shouldChooseOneWriterAndHandOverAtItsClose() throws InterruptedException {
-        try (Backup first = start(store);
+        try (Backup first = startAsWriter();
                 Backup second = start(store)) {
-            await("one writer", () -> latest.get() != null && first.isWriter() != second.isWriter());
             cluster.fill("orders", "a", 10);
+            awaitComplete();
+            assertFalse(second.isWriter());
             store.backup().runOnce(cluster.client());
             awaitComplete();
             await("one writer", () -> first.isWriter() != second.isWriter());
-            final Backup other = first.isWriter() ? second : first;
-            (first.isWriter() ? first : second).close();
+            final Backup writer = first.isWriter() ? first : second;
+            final Backup other = writer.equals(first) ? second : first;
+            writer.close();
             cluster.fill("orders", "b", 10);
 
             final BackupDescription point = awaitComplete();
