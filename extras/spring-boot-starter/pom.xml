@@ -35,10 +35,6 @@
       <artifactId>tidemark-jdbc</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-backup</artifactId>
-    </dependency>
-    <dependency>
       <!-- Used only if the host has Micrometer. -->
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-micrometer</artifactId>
@@ -174,6 +170,11 @@
       <dependencies>
         <dependency>
           <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-backup</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
           <artifactId>tidemark-coordination-postgres</artifactId>
           <scope>test</scope>
         </dependency>
@@ -191,12 +192,6 @@
         <dependency>
           <groupId>org.springframework</groupId>
           <artifactId>spring-orm</artifactId>
-          <version>${spring6.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>org.springframework</groupId>
-          <artifactId>spring-test</artifactId>
           <version>${spring6.version}</version>
           <scope>test</scope>
         </dependency>

@@ -4,7 +4,6 @@ open module io.tidemark.spring {
     requires transitive tidemark.replication;
     // Through this automatic module, the starter reads all others: the rest of Spring, and Micrometer.
     requires transitive spring.boot.autoconfigure;
-    requires io.tidemark.backup;
     requires spring.boot;
     requires spring.context;
     requires spring.core;

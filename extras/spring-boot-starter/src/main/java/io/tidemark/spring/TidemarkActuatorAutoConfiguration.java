@@ -47,7 +47,7 @@ import org.springframework.core.env.Environment;
  *
  * <p><b>Meters.</b> They have the tag {@code broker=ID}, {@code client=default} or {@code machine=NAME}. To replace
  * them, define beans named {@code tidemarkBrokerMetrics}, {@code tidemarkClientMetrics} or
- * {@code tidemarkMachineMetrics}. Those of the backup have no tag.
+ * {@code tidemarkMachineMetrics}.
  */
 @AutoConfiguration(
         after = {TidemarkAutoConfiguration.class, TidemarkMachineAutoConfiguration.class},
@@ -158,12 +158,6 @@ public final class TidemarkActuatorAutoConfiguration {
                         .tag("outbox", properties.outboxName())
                         .register(registry);
             };
-        }
-
-        @Bean(BeanNames.PREFIX + "tidemarkBackupMetrics")
-        @Conditional(Conditions.BackupConfigured.class)
-        TidemarkMetrics tidemarkBackupMetrics(ApplicationBackup backup) {
-            return new TidemarkMetrics(backup::metrics, List.of(), Duration.ofSeconds(5));
         }
 
         /** Leaves out a second host of one name, because the meters of both would have the same tags. */

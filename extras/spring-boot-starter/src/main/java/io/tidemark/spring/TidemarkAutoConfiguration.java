@@ -194,17 +194,6 @@ public final class TidemarkAutoConfiguration {
         }
     }
 
-    /**
-     * Created after the client, and so destroyed before it. It has no condition, so that an ahead-of-time build does
-     * not ignore a location that appears at run time.
-     */
-    @Bean(BeanNames.PREFIX + "tidemarkBackup")
-    @Lazy(false)
-    ApplicationBackup tidemarkBackup(
-            TidemarkProperties properties, ConfigurableEnvironment environment, ObjectProvider<Client> clients) {
-        return ApplicationBackup.start(properties, environment.getPropertySources(), clients);
-    }
-
     @Bean
     @ConditionalOnBean(Broker.class)
     static BeanFactoryPostProcessor tidemarkKafkaAddress(ConfigurableEnvironment environment) {

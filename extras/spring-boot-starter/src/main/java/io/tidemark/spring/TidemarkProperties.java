@@ -115,15 +115,6 @@ final class TidemarkProperties {
         return text == null ? null : DurationStyle.SIMPLE.parse(text);
     }
 
-    boolean asksForBackup() {
-        return values.containsKey(PropertyNames.BACKUP_LOCATION);
-    }
-
-    /** Returns the value without surrounding spaces, unless it is missing or blank. */
-    Optional<String> text(ConfigKey key) {
-        return value(key).map(String::strip).filter(text -> !text.isEmpty());
-    }
-
     boolean hasStrictResults() {
         return flag(PropertyNames.MACHINE_STRICT_RESULTS).orElse(false);
     }
