@@ -34,7 +34,7 @@ module tidemark.replication {
     // For the Kafka listener and the Spring Boot starter.
     exports io.tidemark.group to io.tidemark.kafka;
     exports io.tidemark.image to io.tidemark.kafka, io.tidemark.spring;
-    exports io.tidemark.text to io.tidemark.backup, io.tidemark.kafka, io.tidemark.spring;
+    exports io.tidemark.text to io.tidemark.kafka, io.tidemark.spring, io.tidemark.backup;
 
     // For the Spring Boot starter.
     exports io.tidemark.client.internal to io.tidemark.spring;

@@ -13,6 +13,7 @@ import io.tidemark.log.state.StoreClock;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -26,7 +27,7 @@ final class UploadProgress {
     private final LogContext context;
     private final LogSegments segments;
     private final StoreClock clock;
-    private volatile @Nullable BiConsumer<Level, String> listener;
+    private final AtomicReference<@Nullable BiConsumer<Level, String>> listener = new AtomicReference<>();
 
     // Guarded by this.
     private RemoteStatus.State state = RemoteStatus.State.CONNECTING;
@@ -188,7 +189,7 @@ final class UploadProgress {
     }
 
     void log(Level level, String message) {
-        final BiConsumer<Level, String> receiver = listener;
+        final BiConsumer<Level, String> receiver = listener.get();
         final String text = message + "; directory=" + context.files().directory();
         if (receiver == null) {
             System.getLogger(LoggerNames.LOG).log(level, text);
@@ -198,7 +199,7 @@ final class UploadProgress {
     }
 
     void redirect(BiConsumer<Level, String> receiver) {
-        listener = receiver;
+        listener.set(receiver);
     }
 
     /** Waits for a round. Returns false after the timeout, a fence or a close, or optionally the next failure. */

@@ -41,12 +41,11 @@ final class Leaders implements AutoCloseable {
     }
 
     static BatchReader openReader(Client client, IsolationLevel level) {
-        return BatchReader.open(
-                client,
-                ConsumerConfig.builder()
-                        .isolationLevel(level)
-                        .fetchMaxBytes(FETCH_BYTES)
-                        .build());
+        final ConsumerConfig config = ConsumerConfig.builder()
+                .isolationLevel(level)
+                .fetchMaxBytes(FETCH_BYTES)
+                .build();
+        return BatchReader.of(client.consumer(config));
     }
 
     /**

@@ -98,8 +98,9 @@ final class Cluster implements AutoCloseable {
     void fillLarge(String topic, String prefix, int count) {
         try (Producer producer = client.producer()) {
             for (int i = 0; i < count; i++) {
-                var unused = producer.send(
-                        new ProducerRecord(topic, 0, null, Arrays.copyOf(bytes(prefix + i + "."), 100_000)));
+                final byte[] value = Arrays.copyOf(bytes(prefix + i + "."), 100_000);
+                // Each gets a batch of its own, so that the chunks have a known size.
+                producer.send(new ProducerRecord(topic, 0, null, value)).join();
             }
         }
     }

@@ -1,8 +1,6 @@
 package io.tidemark.client.internal.consumer;
 
-import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
-import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
@@ -60,9 +58,8 @@ public final class BatchReader implements AutoCloseable {
         this.share = consumer.fetcher().share();
     }
 
-    /** Opens a reader. The configuration must have no group. */
-    public static BatchReader open(Client client, ConsumerConfig config) {
-        final Consumer opened = client.consumer(config);
+    /** Takes over a new consumer that has no group, and closes it later. */
+    public static BatchReader of(Consumer opened) {
         if (opened instanceof ClientConsumer own) {
             return own.batchReader();
         }
