@@ -148,7 +148,7 @@
       <plugin>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <excludePackageNames>*.memory,*.thread</excludePackageNames>
+          <excludePackageNames>*.codec,*.format,*.internal,*.memory,*.thread,*.upload</excludePackageNames>
         </configuration>
       </plugin>
     </plugins>
