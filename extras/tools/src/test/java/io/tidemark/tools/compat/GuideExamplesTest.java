@@ -114,7 +114,7 @@ final class GuideExamplesTest {
 
     private static List<GuideBlock> blocks() throws IOException {
         List<GuideBlock> blocks = new ArrayList<>();
-        for (String part : List.of("operations", "guide", "reference", "tutorial.md")) {
+        for (String part : List.of("operations", "guide", "reference", "tutorial.md", "internals/backends.md")) {
             try (Stream<Path> files = Files.walk(DOCS.resolve(part))) {
                 for (Path page : files.filter(file -> file.toString().endsWith(".md"))
                         .sorted()
