@@ -48,6 +48,9 @@ final class ManualTest {
         // The backup's table is generated from a running one.
         find("(?m)^\\| `(backup\\.[a-z.]+)` \\| gauge", page("reference/metrics.md"))
                 .forEach(name -> series.remove(name.replace('.', '_')));
+        // Micrometer adds the unit to the starter's time gauges.
+        find("time gauge `tidemark\\.([a-z.]+)`", page("reference/metrics.md"))
+                .forEach(name -> series.remove(name.replace('.', '_') + "_seconds"));
 
         assertEquals(Set.of(), series);
     }
