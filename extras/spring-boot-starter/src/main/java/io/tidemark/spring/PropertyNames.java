@@ -86,7 +86,8 @@ final class PropertyNames {
             SPRING_BOOT
                     .define("tidemark.listener-temporary-errors", "outages")
                     .describedAs("The errors of listener methods that use no attempt: `outages` of a data store,"
-                            + " `transient` for the list of release 0.6, or `none`"));
+                            + " `transient` for lost connections, query timeouts, lock conflicts and HTTP I/O errors,"
+                            + " or `none`"));
     static final ConfigKey MACHINE_NAME = add(
             Target.STARTER,
             SPRING_BOOT

@@ -18,7 +18,7 @@ final class CommandHeadings {
                     "Write and read records",
                     List.of("topic", "produce", "consume", "group", "dead-letters", "transaction")),
             new Heading("Run a cluster", List.of("broker", "cluster", "backup", "user", "coordination", "metadata")),
-            new Heading("Inspect and repair logs", List.of("log", "remote")),
+            new Heading("Inspect and salvage logs", List.of("log", "remote")),
             new Heading("Test and measure", List.of("demo", "perf", "drill", "soak", "simulate")),
             new Heading("Set up your shell", List.of(CompletionCommand.NAME)));
 

@@ -93,7 +93,7 @@ public final class LogSetting {
                     + " like a topic's `max.compaction.lag.ms`. Must not be below `compactionLagMin`"));
     public static final Setting<OnCorruption> ON_CORRUPTION = add(LOG.define("onCorruption", OnCorruption.FAIL)
             .describedAs("What an open does about corruption. `SALVAGE` reads the whole log at every open,"
-                    + " repairs it, and logs what was lost. A broker's replica ignores this setting"));
+                    + " keeps its intact batches, and logs what was lost. A broker's replica ignores this setting"));
     public static final Setting<String> REMOTE = add(ARCHIVE.define("remote", "")
             .describedAs("The archive to which the log uploads its records: a directory, a URI such as"
                     + " `s3://bucket/prefix`, or your own `ObjectStore`. An archive cannot be turned off again"));
