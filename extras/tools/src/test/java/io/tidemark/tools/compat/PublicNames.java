@@ -32,12 +32,9 @@ final class PublicNames {
     static Set<String> collect(Path directory) throws IOException {
         Set<String> names = new TreeSet<>();
         addCommand(names, "");
-        CoordinationSecurity.SETTINGS.forEach(key -> names.add("security-key " + key));
-        BrokerConfig.keys().forEach(key -> names.add("broker-key " + key));
-        clientKeys().forEach(key -> names.add("client-key " + key));
+        names.addAll(keys());
         Stream.of(MetricName.values())
                 .forEach(metric -> names.add("metric " + metric.key() + " " + metric.type() + " " + metric.labels()));
-        TopicConfig.NAMES.forEach(key -> names.add("topic-key " + key));
         Stream.of(ErrorCode.values()).forEach(error -> names.add("error " + error.name() + "=" + error.code()));
         Stream.of(Role.values()).forEach(role -> names.add("role " + role.name() + "=" + role.code()));
         Stream.of(AdminOperation.values())
@@ -57,6 +54,16 @@ final class PublicNames {
                 host.metrics().forEach(metric -> names.add("machine-metric " + metric.name() + " " + metric.type()));
             }
         }
+        return names;
+    }
+
+    /** Returns only the configuration keys, each after its kind. */
+    static Set<String> keys() {
+        Set<String> names = new TreeSet<>();
+        CoordinationSecurity.SETTINGS.forEach(key -> names.add("security-key " + key));
+        BrokerConfig.keys().forEach(key -> names.add("broker-key " + key));
+        clientKeys().forEach(key -> names.add("client-key " + key));
+        TopicConfig.NAMES.forEach(key -> names.add("topic-key " + key));
         return names;
     }
 

@@ -27,6 +27,10 @@ enum ReleasedFiles {
         this.commit = commit;
     }
 
+    String commit() {
+        return commit;
+    }
+
     List<String> lines(String name) throws IOException {
         return Files.readAllLines(path(name));
     }
