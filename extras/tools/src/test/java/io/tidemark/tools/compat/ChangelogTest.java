@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Compares the changelog with the recorded releases. */
+/** Compares the changelog with the recorded releases, and the README with the changelog. */
 final class ChangelogTest {
     private static final Path ROOT = Path.of("../..");
     private static final String STARTER_METADATA =
@@ -27,6 +27,21 @@ final class ChangelogTest {
             "topic-key", "Topic keys",
             "client-key", "Client keys",
             "property", "Spring properties");
+
+    // A release gets its commit into its heading once it is recorded.
+    @Test
+    void shouldPinTheNewestReleaseInTheReadme() throws IOException {
+        String changelog = read("CHANGELOG.md");
+        String number = find("(?m)^## (\\S+) \\(commit ", changelog).get(0);
+        String commit = find("(?m)^## \\S+ \\(commit (\\w+)", changelog).get(0);
+        String version = number.matches("\\d+\\.\\d+") ? number + ".0" : number;
+        String readme = read("README.md");
+
+        assertEquals(List.of(number), find("newest release, ([\\d.]+),", readme));
+        assertEquals(List.of(commit), find("git worktree add \\S+ (\\w+)", readme));
+        assertEquals(List.of(version, version), find("-D(?:revision|tidemark\\.release)=(\\S+)", readme));
+        assertEquals(List.of(version), find("tidemark-[a-z-]+</artifactId>\\s*<version>([^<]+)", readme));
+    }
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
