@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * that connection, and reads the log only afterwards. A read whose records are not in memory waits for a {@link
  * ColdRead load}, and is then checked again like a new one.
  *
+ * <p>A parked read is tried again only when its partition changes or its own wait ends, so quiet partitions cost
+ * nothing in between. A wait ends up to a quarter early, so that the lane wakes once for many of them.
+ *
  * <p>A follower serves the reads that allow it, while {@link FollowerReads} permits. It replies NOT_LEADER to any
  * offset or epoch that it cannot serve, so that only a leader ends a consumer's position.
  */
@@ -41,8 +44,13 @@ public final class ConsumeService {
     /** Caps the requested size. A larger first batch is still returned whole. */
     public static final int REPLY_BYTES_MAX = 8 * 1024 * 1024;
 
-    private static final long NO_DEADLINE = Long.MAX_VALUE;
     private static final long MILLISECOND_NS = 1_000_000L;
+    /** Limits how early a wait ends, so that long waits do not all end in one burst. */
+    private static final long EARLY_MAX_NS = 100 * MILLISECOND_NS;
+
+    /** In place of the time, for a pass that tries all reads of a partition and lets none expire. */
+    private static final long CHANGED = Long.MIN_VALUE;
+
     /** A read may wait this long for a load, however short its own wait. The load continues after an empty reply. */
     private static final long LOAD_WAIT_NS = 1000 * MILLISECOND_NS;
 
@@ -60,13 +68,12 @@ public final class ConsumeService {
     private final LogSlice[] slices = {new LogSlice()};
     private final LogSlice ahead = new LogSlice();
     private final SliceHeaders headers = new SliceHeaders();
-    private final ArrayList<ServedPartition> withParked = new ArrayList<>();
+    private final ParkedPartitions withParked = new ParkedPartitions();
     private final ArrayList<ServedPartition> moved = new ArrayList<>();
     private final ArrayDeque<ParkedConsume> pool = new ArrayDeque<>();
     private final Map<Requester, ArrayDeque<ParkedConsume>> blocked = new LinkedHashMap<>();
     private final ArrayDeque<Requester> writable = new ArrayDeque<>();
     private int parkedCount;
-    private long deadlineNs = NO_DEADLINE;
 
     /** Reads that would exceed {@code parkedMax} are rejected with BACK_PRESSURE. */
     public ConsumeService(
@@ -95,7 +102,7 @@ public final class ConsumeService {
         consume.awaitsConfirmation = false;
         ServedPartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         long waitMaxNs = partition == null || partition.leader() != null ? Long.MAX_VALUE : FollowerReads.WAIT_MAX_NS;
-        consume.waitEndNs = nowNs + Math.min(waitMs * MILLISECOND_NS, waitMaxNs);
+        consume.waitEndNs = waitEndNs(nowNs, Math.min(waitMs * MILLISECOND_NS, waitMaxNs));
         consume.deadlineNs = consume.waitEndNs;
         if (partition == null) {
             replyEmpty(consume, requester, null, ErrorCode.UNKNOWN_TOPIC);
@@ -109,12 +116,17 @@ public final class ConsumeService {
             if (rejection == null) {
                 park(consume, partition);
                 parkedCount++;
-                requester.onParked();
+                requester.onReadParked();
             } else {
                 replyEmpty(consume, requester, partition, ErrorCode.BACK_PRESSURE, rejection);
                 release(consume);
             }
         }
+    }
+
+    private static long waitEndNs(long nowNs, long waitNs) {
+        long stepNs = Long.highestOneBit(Math.min(waitNs / 4, EARLY_MAX_NS) + 1);
+        return nowNs + waitNs - Math.floorMod(nowNs + waitNs, stepNs);
     }
 
     /** Returns whether the next {@link #serve} has reads that wait for this connection. */
@@ -143,7 +155,7 @@ public final class ConsumeService {
         for (int i = 0; i < moved.size(); i++) {
             ServedPartition partition = moved.get(i);
             partition.listedMoved = false;
-            replies += completeParked(partition, Long.MIN_VALUE);
+            replies += completeParked(partition, CHANGED);
         }
         moved.clear();
         return replies;
@@ -151,34 +163,24 @@ public final class ConsumeService {
 
     /** Completes expired reads and returns the number of replies. */
     public int onTime(long nowNs) {
-        if (nowNs < deadlineNs) {
-            return 0;
-        }
         int replies = 0;
-        for (int i = 0; i < withParked.size(); i++) {
-            replies += completeParked(withParked.get(i), nowNs);
-        }
-        deadlineNs = NO_DEADLINE;
-        int kept = 0;
-        for (int i = 0; i < withParked.size(); i++) {
-            ServedPartition partition = withParked.get(i);
+        while (withParked.dueNs() <= nowNs) {
+            ServedPartition partition = withParked.get(0);
+            replies += completeParked(partition, nowNs);
+            withParked.removeFirst();
+            for (int i = 0; i < partition.parked.size(); i++) {
+                withParked.add(partition, Math.max(nowNs + 1, partition.parked.get(i).deadlineNs));
+            }
             if (partition.parked.isEmpty()) {
-                partition.listedParked = false;
                 partition.parked.trimToSize();
-                continue;
-            }
-            withParked.set(kept++, partition);
-            for (int k = 0; k < partition.parked.size(); k++) {
-                deadlineNs = Math.min(deadlineNs, partition.parked.get(k).deadlineNs);
             }
         }
-        withParked.subList(kept, withParked.size()).clear();
         return replies;
     }
 
     /** Returns a time no later than the next expiry, or {@link Long#MAX_VALUE}. */
     public long deadlineNs() {
-        return deadlineNs;
+        return withParked.dueNs();
     }
 
     public void onClosed(Requester requester) {
@@ -215,14 +217,12 @@ public final class ConsumeService {
                 fail(partition.parked.get(k), code);
             }
             partition.parked.clear();
-            partition.listedParked = false;
         }
         for (int i = 0; i < moved.size(); i++) {
             moved.get(i).listedMoved = false;
         }
         withParked.clear();
         moved.clear();
-        deadlineNs = NO_DEADLINE;
         parkedCount = 0;
     }
 
@@ -241,12 +241,8 @@ public final class ConsumeService {
     }
 
     private void park(ParkedConsume consume, ServedPartition partition) {
-        if (!partition.listedParked) {
-            withParked.add(partition);
-            partition.listedParked = true;
-        }
+        withParked.add(partition, consume.deadlineNs);
         partition.parked.add(consume);
-        deadlineNs = Math.min(deadlineNs, consume.deadlineNs);
     }
 
     /** A read that has expired meanwhile and has no records is parked again, and ends with the next timer. */
@@ -283,6 +279,7 @@ public final class ConsumeService {
         return true;
     }
 
+    /** Tries the reads that have expired at this time, or all for {@link #CHANGED}. */
     private int completeParked(ServedPartition partition, long nowNs) {
         int kept = 0;
         ArrayList<ParkedConsume> parked = partition.parked;
@@ -293,11 +290,17 @@ public final class ConsumeService {
             if (requester == null) {
                 continue;
             }
-            if (!requester.hasRoom()) {
+            if (nowNs != CHANGED && nowNs < consume.deadlineNs) {
+                parked.set(kept++, consume);
+            } else if (!requester.hasRoom()) {
                 consume.partition = partition;
                 blocked.computeIfAbsent(requester, key -> new ArrayDeque<>()).addLast(consume);
-            } else if (!tryComplete(consume, requester, partition, nowNs >= consume.deadlineNs)) {
+            } else if (!tryComplete(consume, requester, partition, nowNs != CHANGED)) {
                 parked.set(kept++, consume);
+                if (nowNs == CHANGED) {
+                    // The attempt may have moved the deadline.
+                    withParked.add(partition, consume.deadlineNs);
+                }
             }
         }
         for (int i = size - 1; i >= kept; i--) {
@@ -308,7 +311,7 @@ public final class ConsumeService {
 
     private void unpark(ParkedConsume consume, Requester requester) {
         parkedCount--;
-        requester.onUnparked();
+        requester.onReadUnparked();
         release(consume);
     }
 
@@ -351,7 +354,7 @@ public final class ConsumeService {
         followed.onRead(nowNs);
         if (!reads.isConfirmed(nowNs) && nowNs < reads.confirmationDueNs()) {
             consume.awaitsConfirmation = true;
-            setDeadline(consume, reads.confirmationDueNs());
+            consume.deadlineNs = reads.confirmationDueNs();
             return false;
         }
         ErrorCode code = reads.isConfirmed(nowNs) ? checkFollowerEpochs(consume, partition) : ErrorCode.NOT_LEADER;
@@ -362,15 +365,10 @@ public final class ConsumeService {
         boolean isDue = expired;
         if (consume.awaitsConfirmation) {
             consume.awaitsConfirmation = false;
-            setDeadline(consume, consume.waitEndNs);
+            consume.deadlineNs = consume.waitEndNs;
             isDue = nowNs >= consume.waitEndNs;
         }
         return tryReplyBelow(reads.highWatermark(), consume, requester, partition, isDue);
-    }
-
-    private void setDeadline(ParkedConsume consume, long atNs) {
-        consume.deadlineNs = atNs;
-        deadlineNs = Math.min(deadlineNs, atNs);
     }
 
     /** STALE_EPOCH makes the client refresh its metadata without leaving the follower. */

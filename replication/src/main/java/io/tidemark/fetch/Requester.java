@@ -18,10 +18,10 @@ public interface Requester {
         return true;
     }
 
-    void onParked();
+    void onReadParked();
 
-    /** Called when a parked request is completed or dropped. */
-    void onUnparked();
+    /** Called when a parked read is completed or dropped. */
+    void onReadUnparked();
 
     /** Schedules a flush of the connection at the end of the batch of events. */
     void onSent();

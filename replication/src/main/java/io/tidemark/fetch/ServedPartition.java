@@ -41,8 +41,9 @@ public final class ServedPartition {
     private long tailNs;
     private Traffic traffic = new Traffic();
     private volatile FollowerOffsets followers = new FollowerOffsets(0);
-    /** Whether {@link ConsumeService} lists the partition as having parked reads. */
-    boolean listedParked;
+    // The partition's place and time in ParkedPartitions.
+    int parkedIndex = ParkedPartitions.ABSENT;
+    long parkedDueNs;
 
     /** Whether {@link ConsumeService} lists the partition as changed in this batch. */
     boolean listedMoved;

@@ -97,12 +97,12 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
         }
 
         @Override
-        public void onParked() {
+        public void onReadParked() {
             parked++;
         }
 
         @Override
-        public void onUnparked() {
+        public void onReadUnparked() {
             parked--;
         }
 

@@ -23,7 +23,7 @@ class LaneLimitsTest {
     private static final int ALL = AcksCode.ALL;
     private static final int PENDING_PER_CONNECTION = 8;
     private static final int PENDING = 20;
-    private static final int PARKED = 6;
+    private static final int PARKED = 30;
 
     @TempDir
     Path directory;
@@ -106,6 +106,17 @@ class LaneLimitsTest {
             assertFalse(client.isReplied(ids.get(i)));
         }
         assertEquals(ErrorCode.BACK_PRESSURE, client.reply(ids.get(PARKED)).code());
+    }
+
+    @Test
+    void shouldServeAProducerOnAConnectionWithMoreParkedReadsThanItMayHaveRequests() {
+        LaneClient client = connect();
+        for (int i = 0; i < 3 * PENDING_PER_CONNECTION; i++) {
+            client.consume(pid, 0, 10_000);
+        }
+        cluster.run();
+
+        assertEquals(ErrorCode.NONE, client.reply(produce(client, 1).get(0)).code());
     }
 
     @Test

@@ -213,7 +213,7 @@ public final class CompletionStage {
         grownSlots += partition.pending.add(
                 source, event.correlationId(), request.receivedNs(), request.deadlineNs(), result);
         pendingCount++;
-        source.onParked();
+        source.onParked(0);
         deadlineNs = Math.min(deadlineNs, request.deadlineNs());
     }
 
@@ -241,7 +241,7 @@ public final class CompletionStage {
             recordCommit(outcome, pending.receivedNs(0));
             pending.removeFirst();
             pendingCount--;
-            source.onUnparked();
+            source.onUnparked(0);
             acknowledge(source, correlationId, outcome, baseOffset, nextOffset, appendTimeMs);
         }
         if (grownSlots > GROWN_SLOTS_KEPT_MAX) {
@@ -283,7 +283,7 @@ public final class CompletionStage {
             long correlationId = pending.correlationId(0);
             pending.removeFirst();
             pendingCount--;
-            source.onUnparked();
+            source.onUnparked(0);
             failProduce(source, correlationId, code, null);
         }
         grownSlots -= pending.shrinkIfEmpty();
@@ -301,7 +301,7 @@ public final class CompletionStage {
                     long correlationId = pending.correlationId(index);
                     pending.remove(index);
                     pendingCount--;
-                    source.onUnparked();
+                    source.onUnparked(0);
                     failProduce(source, correlationId, ErrorCode.REQUEST_TIMED_OUT, null);
                 } else {
                     deadlineNs = Math.min(deadlineNs, pending.deadlineNs(index));

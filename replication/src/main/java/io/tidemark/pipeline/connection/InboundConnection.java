@@ -2,6 +2,7 @@ package io.tidemark.pipeline.connection;
 
 import io.tidemark.fetch.FetchSession;
 import io.tidemark.fetch.Pausable;
+import io.tidemark.pipeline.context.LaneLimits;
 import io.tidemark.security.Principal;
 import io.tidemark.security.internal.Caller;
 import io.tidemark.security.internal.ScramServer;
@@ -77,7 +78,8 @@ public final class InboundConnection implements ConnectionHandler, ServiceClient
     private @Nullable FetchSession session;
     private @Nullable Authorization authorization;
     private int peerVersion;
-    private int pending;
+    private int requests;
+    private int reads;
     private int pauses;
     private long turnBytes;
     private boolean reading = true;
@@ -181,16 +183,17 @@ public final class InboundConnection implements ConnectionHandler, ServiceClient
 
     @Override
     public boolean isOverfull() {
-        return pending >= 2 * pendingMax;
+        return pending() >= 2 * pendingMax;
     }
 
+    /** Returns the number that the limit of pending requests applies to. */
     public int pending() {
-        return pending;
+        return requests + reads / LaneLimits.READS_PER_REQUEST;
     }
 
     @Override
     public boolean hasPendingRequests() {
-        return pending > 0;
+        return requests + reads > 0;
     }
 
     @Override
@@ -216,28 +219,38 @@ public final class InboundConnection implements ConnectionHandler, ServiceClient
     }
 
     @Override
-    public void onParked() {
-        onParked(0);
+    public void onReadParked() {
+        memory.add(PENDING_BYTES);
+        reads++;
+        pauseIfFull();
     }
 
     @Override
     public void onParked(long bytes) {
         memory.add(PENDING_BYTES + bytes);
-        pending++;
-        if (pending >= pendingMax && reading) {
+        requests++;
+        pauseIfFull();
+    }
+
+    private void pauseIfFull() {
+        if (pending() >= pendingMax && reading) {
             setReading(false);
         }
     }
 
     @Override
-    public void onUnparked() {
-        onUnparked(0);
+    public void onReadUnparked() {
+        memory.add(-PENDING_BYTES);
+        reads--;
+        if (!reading) {
+            resume();
+        }
     }
 
     @Override
     public void onUnparked(long bytes) {
         memory.add(-PENDING_BYTES - bytes);
-        pending--;
+        requests--;
         if (!reading) {
             resume();
         }
@@ -348,7 +361,7 @@ public final class InboundConnection implements ConnectionHandler, ServiceClient
     }
 
     private boolean mayResume() {
-        return !closed && pauses == 0 && pending <= pendingMax / 2 && connection.isWritable();
+        return !closed && pauses == 0 && pending() <= pendingMax / 2 && connection.isWritable();
     }
 
     private void resume() {

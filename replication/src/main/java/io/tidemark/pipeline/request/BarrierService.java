@@ -96,7 +96,7 @@ public final class BarrierService {
     private void add(ServedPartition partition, PartitionLeader leader, Request request) {
         waitingFor(partition, leader).requests.addLast(request);
         requestCount++;
-        request.source.onParked();
+        request.source.onParked(0);
     }
 
     /** Starts a round for a service of the lane. */
@@ -209,7 +209,7 @@ public final class BarrierService {
     private void finishOldest(Waiting entry, ErrorCode code, String message) {
         Request request = entry.requests.removeFirst();
         requestCount--;
-        request.source.onUnparked();
+        request.source.onUnparked(0);
         if (request.then == null) {
             send(request.source, request.correlationId, code, code == ErrorCode.NONE ? request.endOffset : -1, message);
         } else {
