@@ -237,6 +237,8 @@ public record ConsumerConfig(
 
         /**
          * Sets how long a broker waits for new records before it sends an empty reply: 0 to 1 min, default 500 ms.
+         * If 100 or more of the consumer's partitions wait on one connection, those without records wait longer, up to
+         * 10 s. A new record always ends the wait.
          */
         public Builder fetchMaxWait(Duration value) {
             fetchMaxWait = value;

@@ -98,10 +98,11 @@ public final class ClientSetting {
             .setBy("fetchMaxBytes")
             .between(1024, 8 << 20)
             .describedAs("The maximum bytes per fetch and partition, which a single batch may exceed"));
-    public static final Setting<Duration> FETCH_MAX_WAIT =
-            add(CONSUMER.define("fetch.max.wait.ms", Duration.ofMillis(500))
-                    .setBy("fetchMaxWait")
-                    .describedAs("How long a broker waits for new records before it sends an empty reply: 0 to 1 min"));
+    public static final Setting<Duration> FETCH_MAX_WAIT = add(CONSUMER.define(
+                    "fetch.max.wait.ms", Duration.ofMillis(500))
+            .setBy("fetchMaxWait")
+            .describedAs("How long a broker waits for new records before it sends an empty reply: 0 to 1 min."
+                    + " With 100 or more partitions, quiet ones wait up to 10 s. A new record always ends the wait"));
     public static final Setting<String> MAX_POLL_RECORDS = add(CONSUMER.define("max.poll.records", "")
             .setBy("maxPollRecords")
             .defaultInWords("500 with a group id, otherwise no limit")

@@ -73,6 +73,9 @@ public final class FakeCluster implements AutoCloseable {
 
     private record LateReply(long atNs, Runnable send) {}
 
+    /** A read that waits until {@link #endParkedReads}. */
+    record ParkedRead(int waitMs, Runnable reply) {}
+
     private static final long LATE_NS = 30_000_000L;
 
     private final Map<Integer, Integer> ports = new TreeMap<>();
@@ -107,6 +110,8 @@ public final class FakeCluster implements AutoCloseable {
     public int producerIdRequests;
     int metadataRequests;
     public boolean keepValues = true;
+    boolean parksReads;
+    final List<ParkedRead> parkedReads = new ArrayList<>();
 
     public FakeCluster(int brokers) {
         thread.start();
@@ -191,6 +196,15 @@ public final class FakeCluster implements AutoCloseable {
         on(() -> {
             partition.leader = broker;
             return partition.leaderEpoch++;
+        });
+    }
+
+    void endParkedReads() {
+        on(() -> {
+            parkedReads.forEach(read -> read.reply().run());
+            parkedReads.clear();
+            connections.values().forEach(all -> all.forEach(Connection::flush));
+            return true;
         });
     }
 
@@ -329,6 +343,7 @@ public final class FakeCluster implements AutoCloseable {
                     .id(id)
                     .incarnation(1)
                     .port(ports.getOrDefault(id, -1))
+                    .lanes(1)
                     .status((short) (id == leaving ? 1 : 0))
                     .host("127.0.0.1")
                     .rack("rack-" + id));
@@ -481,6 +496,13 @@ public final class FakeCluster implements AutoCloseable {
                     .lastStableOffset(end)
                     .message("")
                     .putAborted(new byte[0], 0, 0);
+            if (parksReads && code == ErrorCode.NONE && length == 0 && request.maxWaitMs() > 0) {
+                final byte[] reply = new byte[writer.length()];
+                writer.buffer().getBytes(0, reply);
+                parkedReads.add(new ParkedRead(
+                        request.maxWaitMs(), () -> connection.send(Buffers.wrap(reply), 0, reply.length)));
+                return;
+            }
             connection.send(writer.buffer(), 0, writer.length(), payload, 0, length);
         }
 

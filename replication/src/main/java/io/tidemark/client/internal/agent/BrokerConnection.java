@@ -18,10 +18,9 @@ import io.tidemark.wire.Role;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import io.tidemark.wire.sbe.HelloReplyEncoder;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
-import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,9 +41,6 @@ public final class BrokerConnection implements ConnectionHandler {
     private static final long PAUSE_MAX_NS = 1_000_000_000L;
     private static final int CORRELATION_ID_INDEX = 8;
 
-    /** With more requests in flight, periodic checks cost less than finding the next deadline in each cycle. */
-    private static final int SCANNED_REQUESTS_MAX = 32;
-
     // Constants, because the first use of a literal allocates.
     static final String NO_MEMORY = "the client ran out of memory";
     private static final String RETRY = "a retry";
@@ -54,8 +50,6 @@ public final class BrokerConnection implements ConnectionHandler {
         CONNECTING,
         READY
     }
-
-    private record Waiting(ReplyHandler handler, long overdueAtNs, long deadlineNs) {}
 
     /** What the last successful handshake has told of the broker. */
     private record Peer(int id, long incarnation, int version, int batchBytesMax, boolean isEmbedded) {}
@@ -67,7 +61,8 @@ public final class BrokerConnection implements ConnectionHandler {
     private final ClusterBinding cluster;
     private final BatchLimit batchLimit;
     private final MessageReader reader = new MessageReader();
-    private final Long2ObjectHashMap<Waiting> waiting = new Long2ObjectHashMap<>();
+    private final AwaitedReplies waiting = new AwaitedReplies();
+    private final Consumer<ReplyHandler> onMoved;
     private final FailureLog failures = new FailureLog();
     private State state = State.IDLE;
     private @Nullable Connection connection;
@@ -85,7 +80,6 @@ public final class BrokerConnection implements ConnectionHandler {
     private Peer peer = new Peer(-1, 0, 0, 0, false);
     private boolean hasOtherAddress;
     private boolean dirty;
-    private boolean silent;
     private String lastFailure = "no reply to the connection attempt or the handshake yet";
     private @Nullable AuthenticationException authenticationFailure;
 
@@ -103,6 +97,8 @@ public final class BrokerConnection implements ConnectionHandler {
         this.lane = lane;
         this.transport = transport;
         this.connectTimeoutNs = connectTimeoutNs;
+        final String moved = "no reply, and another broker has taken over: broker=" + address;
+        this.onMoved = handler -> notifyLost(handler, moved);
     }
 
     public HostPort address() {
@@ -192,7 +188,7 @@ public final class BrokerConnection implements ConnectionHandler {
         return lane;
     }
 
-    int requestsInFlight() {
+    public int requestsInFlight() {
         return waiting.size();
     }
 
@@ -253,9 +249,7 @@ public final class BrokerConnection implements ConnectionHandler {
 
     private void sent(long correlationId, long deadlineNs, ReplyHandler handler) {
         dirty = true;
-        waiting.put(
-                correlationId,
-                new Waiting(handler, Deadlines.after(nowNs, handler.expectedWaitNs() + OVERDUE_NS), deadlineNs));
+        waiting.add(correlationId, handler, nowNs, deadlineNs);
     }
 
     void flush() {
@@ -276,56 +270,27 @@ public final class BrokerConnection implements ConnectionHandler {
         }
         if (state == State.CONNECTING && Deadlines.passed(now, retryAtNs)) {
             reject("handshake timed out");
-            return;
-        }
-        for (Waiting request : waiting.values()) {
-            if (Deadlines.passed(now, request.deadlineNs)) {
-                reject("no reply in time");
-                return;
-            }
+        } else if (waiting.hasTimedOut(now)) {
+            reject("no reply in time");
         }
     }
 
     /** Returns the time until a check can find a request overdue or timed out; 0 while it connects. */
     long quietNs(long now) {
-        if (state == State.CONNECTING || waiting.size() > SCANNED_REQUESTS_MAX) {
-            return 0;
-        }
-        long quietNs = Deadlines.FOREVER_NS;
-        for (Waiting request : waiting.values()) {
-            quietNs = Math.min(
-                    quietNs,
-                    Math.min(Deadlines.left(now, request.overdueAtNs), Deadlines.left(now, request.deadlineNs)));
-        }
-        return quietNs;
+        return state == State.CONNECTING ? 0 : waiting.quietNs(now);
     }
 
     /** Whether a request that needs no waiting was overdue at the last check, and no reply has arrived since. */
     boolean isSilent() {
-        return silent;
+        return waiting.isSilent();
     }
 
     /**
      * Fails the overdue requests that now belong to another broker, and returns whether any was overdue. The connection
      * stays open, because its other requests may still succeed.
      */
-    boolean checkOverdue(long now) {
-        boolean overdue = false;
-        final var requests = waiting.values().iterator();
-        while (requests.hasNext()) {
-            final Waiting request = requests.next();
-            if (Deadlines.passed(now, request.overdueAtNs)) {
-                overdue = true;
-                silent |= request.handler.expectedWaitNs() == 0;
-                if (request.handler.hasMovedFrom(address)) {
-                    final String reason = "no reply, and another broker has taken over: broker=" + address;
-                    requests.remove();
-                    notifyLost(request.handler, reason);
-                }
-            }
-        }
-        silent &= overdue;
-        return overdue;
+    boolean checkOverdue(MetadataSnapshot view, long now) {
+        return waiting.checkOverdue(address, view, now, onMoved);
     }
 
     /**
@@ -398,7 +363,7 @@ public final class BrokerConnection implements ConnectionHandler {
     private void lost(String reason) {
         connection = null;
         state = State.IDLE;
-        silent = false;
+        waiting.endSilence();
         dirty = false;
         lastFailure = reason;
         hasOtherAddress = false;
@@ -409,14 +374,13 @@ public final class BrokerConnection implements ConnectionHandler {
 
     /** Fails the requests of a lost connection. If this runs out of memory, the next check repeats it. */
     private void failRequests() {
-        if (waiting.isEmpty()) {
+        if (waiting.size() == 0) {
             return;
         }
         final String text = lastFailure + ": broker=" + address;
-        final List<Waiting> orphans = new ArrayList<>(waiting.values());
-        waiting.clear();
+        final List<ReplyHandler> orphans = waiting.removeAll();
         for (int i = 0; i < orphans.size(); i++) {
-            notifyLost(orphans.get(i).handler, text);
+            notifyLost(orphans.get(i), text);
         }
     }
 
@@ -460,22 +424,22 @@ public final class BrokerConnection implements ConnectionHandler {
             throw new WireFormatException("reply without correlation id: templateId=" + frame.templateId()
                     + ", field=correlationId, headerLength=" + frame.headerLength());
         }
-        silent = false;
-        final Waiting request = waiting.remove(
+        waiting.endSilence();
+        final ReplyHandler handler = waiting.remove(
                 frame.buffer().getLong(frame.headerIndex() + CORRELATION_ID_INDEX, FrameDescriptor.BYTE_ORDER));
-        if (request == null) {
+        if (handler == null) {
             return;
         }
         try {
-            request.handler.onReply(frame);
+            handler.onReply(frame);
         } catch (WireFormatException e) {
-            notifyLost(request.handler, "malformed reply: " + e.getMessage());
+            notifyLost(handler, "malformed reply: " + e.getMessage());
             throw e;
         } catch (RuntimeException | OutOfMemoryError | InternalError e) {
-            notifyLost(request.handler, e instanceof OutOfMemoryError ? NO_MEMORY : "cannot handle the reply: " + e);
+            notifyLost(handler, e instanceof OutOfMemoryError ? NO_MEMORY : "cannot handle the reply: " + e);
             failures.log("a reply", e, nowNs);
         } catch (Error e) {
-            notifyLost(request.handler, "cannot handle the reply");
+            notifyLost(handler, "cannot handle the reply");
             throw e;
         }
     }

@@ -186,7 +186,7 @@ public final class BrokerConnections {
         boolean overdue = false;
         for (BrokerConnection connection : connections.values()) {
             connection.dropIfMisrouted(view);
-            if (connection.checkOverdue(nowNs)) {
+            if (connection.checkOverdue(view, nowNs)) {
                 overdue = true;
                 connection.dropIfReplaced(view);
             }

@@ -15,7 +15,12 @@ public interface ReplyHandler {
         return 0;
     }
 
-    /** Returns whether the metadata now directs the request to another broker. Asked while the reply is overdue. */
+    /** Returns how much longer the broker was asked to hold the request, because others show that it responds. */
+    default long extraWaitNs() {
+        return 0;
+    }
+
+    /** Returns whether the metadata now directs the request to another broker. Asked after the expected wait. */
     default boolean hasMovedFrom(HostPort address) {
         return false;
     }

@@ -238,7 +238,7 @@ final class Assignment {
         final int generation = partition.newGeneration();
         // First, because it allocates. Without the command, every later chunk would be stale.
         agent.execute(() -> {
-            partition.fetch.restart(generation, offset, before);
+            fetcher.restart(partition, generation, offset, before);
             if (resetsCheck) {
                 partition.fetch.tombstones.reset(GroupOffset.UNCHECKED);
             }

@@ -51,21 +51,16 @@ final class CommittedPositions {
             return;
         }
         try {
-            ask(fetcher.partitions());
+            ask();
         } catch (OutOfMemoryError e) {
             asked.clear();
             throw e;
         }
     }
 
-    private void ask(List<AssignedPartition> partitions) {
-        for (int i = 0; i < partitions.size(); i++) {
-            final AssignedPartition partition = partitions.get(i);
-            // The fetcher first binds the partition to a topic id, so that it detects a later recreation.
-            if (partition.fetch.wantsCommittedOffset() && partition.fetch.topicId() != null) {
-                asked.add(partition);
-            }
-        }
+    private void ask() {
+        // The fetcher first binds a partition to a topic id, so that it detects a later recreation.
+        fetcher.addWithoutPosition(asked);
         if (!asked.isEmpty()) {
             requests.enqueue(new GroupRequest.FetchOffsets(requests.group(), true), (reply, failure) -> {
                 apply(reply);

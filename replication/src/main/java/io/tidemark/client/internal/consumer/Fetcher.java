@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Partitions with a backlog take turns to reserve memory and read. A partition at its end keeps a read waiting at
  * the leader without a reservation, because there may be thousands. A reply for which there is no memory is discarded,
- * and its partition then has a backlog.
+ * and its partition then has a backlog. {@link QuietPartitions} keeps those that get no records cheap.
  */
 final class Fetcher {
     /** Chunks per partition that are fetched ahead of the consumer. */
@@ -75,6 +75,7 @@ final class Fetcher {
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final RecordBatch batch = new RecordBatch();
+    private final QuietPartitions quiet = new QuietPartitions();
     private final List<EndSearch> searches = new ArrayList<>();
     private volatile List<AssignedPartition> partitions = List.of();
     private long nowNs;
@@ -104,8 +105,25 @@ final class Fetcher {
 
     /** Replaces the assignment. The list must be immutable. */
     void assign(List<AssignedPartition> assigned) {
+        quiet.assign(assigned);
         partitions = assigned;
         backlogs = assigned.size();
+    }
+
+    /** Applies a seek. {@code before} is what the consumer has seen before the offset. */
+    void restart(AssignedPartition partition, int generation, long offset, List<SeenEpochs.Range> before) {
+        quiet.visit(partition);
+        partition.fetch.restart(generation, offset, before);
+    }
+
+    /** Adds the partitions that wait for their committed offset, and are bound to a topic id already. */
+    void addWithoutPosition(List<AssignedPartition> to) {
+        final List<AssignedPartition> all = partitions;
+        for (int i = quiet.next(0); i < all.size(); i = quiet.next(i + 1)) {
+            if (all.get(i).fetch.wantsCommittedOffset() && all.get(i).fetch.topicId() != null) {
+                to.add(all.get(i));
+            }
+        }
     }
 
     PrefetchShare share() {
@@ -149,14 +167,20 @@ final class Fetcher {
         boolean paused = false;
         int behind = 0;
         int sent = 0;
-        for (int i = 0; i < all.size(); i++) {
-            final int index = first + i < all.size() ? first + i : first + i - all.size();
-            final AssignedPartition partition = all.get(index);
-            paused |= partition.isPaused();
-            behind += partition.fetch.hasBacklog && !partition.isPaused() ? 1 : 0;
-            final boolean wasBlocked = isBlocked;
-            sent += tick(partition) ? 1 : 0;
-            turn = isBlocked && !wasBlocked ? index : turn;
+        // From the partition whose turn it is to the last, and then those before it.
+        for (int pass = 0; pass < 2; pass++) {
+            final int end = pass == 0 ? all.size() : first;
+            for (int index = quiet.next(pass == 0 ? first : 0); index < end; index = quiet.next(index + 1)) {
+                final AssignedPartition partition = all.get(index);
+                paused |= partition.isPaused();
+                behind += partition.fetch.hasBacklog && !partition.isPaused() ? 1 : 0;
+                final boolean wasBlocked = isBlocked;
+                sent += tick(partition) ? 1 : 0;
+                turn = isBlocked && !wasBlocked ? index : turn;
+                if (partition.fetch.isOnlyWaiting()) {
+                    quiet.skip(index);
+                }
+            }
         }
         if (share.onTick(isBlocked) || (paused && !hasPaused)) {
             idleNs = Math.min(idleNs, MEMORY_PARK_NS);
@@ -260,6 +284,12 @@ final class Fetcher {
         final AssignedPartition partition = request.partition;
         final LeaderRoute route = partition.fetch.route;
         final long correlationId = connection.nextCorrelationId();
+        if (reservedBytes == 0 && !request.resolve && !request.isToFollower) {
+            request.extraWaitNs = quiet.extraWaitNs(partition.fetch.quiet, connection, correlationId, maxWaitNs);
+        }
+        partition.fetch.quiet.extraWaitNs = request.extraWaitNs;
+        partition.fetch.quiet.wasEmpty = false;
+        final long waitNs = maxWaitNs + request.extraWaitNs;
         if (request.resolve) {
             writer.offsetsRequest()
                     .correlationId(correlationId)
@@ -278,15 +308,14 @@ final class Fetcher {
                     .maxBytes(request.maxBytes)
                     .allowFollower((short) (request.isToFollower ? 1 : 0))
                     .readsCommitted((short) (readsCommitted() ? 1 : 0))
-                    .maxWaitMs(reservedBytes > 0 ? 0 : (int) TimeUnit.NANOSECONDS.toMillis(maxWaitNs))
+                    .maxWaitMs(reservedBytes > 0 ? 0 : (int) TimeUnit.NANOSECONDS.toMillis(waitNs))
                     .lastFetchedEpoch(partition.fetch.epochs.last());
         }
         if (reservedBytes > 0) {
             request.reservation = reservations.add(reservedBytes, connection, !partition.fetch.isSlow, nowNs);
         }
         partition.fetch.onBegun();
-        connection.request(
-                correlationId, writer, Deadlines.after(nowNs, context.requestTimeoutNs() + maxWaitNs), request);
+        connection.request(correlationId, writer, Deadlines.after(nowNs, context.requestTimeoutNs() + waitNs), request);
     }
 
     /** Makes one poll throw. The partition keeps trying, because the broker's credentials may be corrected. */
@@ -353,6 +382,7 @@ final class Fetcher {
             partition.fetch.epochs.lacksLast(false);
             partition.fetch.hasBacklog = false;
         }
+        quiet.visit(partition);
         partition.fetch.onEnded(search.generation);
         return true;
     }
@@ -411,6 +441,7 @@ final class Fetcher {
         } else if (fetch.epochs.lacksLast() && offset == endOffset) {
             startAtEnd(partition, offset);
         } else {
+            fetch.quiet.wasEmpty = request.reservation == null;
             fetch.advance(offset);
         }
     }
@@ -518,6 +549,7 @@ final class Fetcher {
         /** What was still reserved when the request ended. */
         private long reservedBytes;
 
+        private long extraWaitNs;
         private boolean hasEnded;
         private boolean isCurrent;
         private boolean isOverdue;
@@ -545,6 +577,7 @@ final class Fetcher {
         private boolean end() {
             if (!hasEnded) {
                 hasEnded = true;
+                quiet.visit(partition);
                 reservedBytes = reservation == null ? 0 : reservation.end();
                 isCurrent = partition.fetch.onEnded(generation) && chunks.isOpen();
             }
@@ -569,6 +602,11 @@ final class Fetcher {
                 return FOLLOWER_WAIT_NS;
             }
             return resolve ? 0 : Math.min(EXPECTED_WAIT_MAX_NS, maxWaitNs);
+        }
+
+        @Override
+        public long extraWaitNs() {
+            return extraWaitNs;
         }
 
         @Override

@@ -33,6 +33,7 @@ final class PartitionFetch {
     final FetchedEpochs epochs = new FetchedEpochs();
     final TombstoneCheck tombstones = new TombstoneCheck();
     final ReceivedBatches batches = new ReceivedBatches(false);
+    final QuietPartitions.Entry quiet = new QuietPartitions.Entry();
 
     /** Whether the next read is expected to return records at once. Assumed until the leader has replied. */
     boolean hasBacklog = true;
@@ -95,6 +96,11 @@ final class PartitionFetch {
                 && (dueAtNs == 0 || Deadlines.passed(nowNs, dueAtNs));
     }
 
+    /** Returns whether the partition holds no memory, and only a reply or a seek can give it work. */
+    boolean isOnlyWaiting() {
+        return inFlight && !hasBacklog && chunks.get() == 0;
+    }
+
     /** Stops timing the wait for a reply, because the consumer itself holds the read back. */
     void postpone() {
         waiting = false;
@@ -133,7 +139,7 @@ final class PartitionFetch {
 
     /** Returns how long a successful reply has been overdue, given how long a broker may hold a request. */
     long stalledNs(long nowNs, long maxWaitNs) {
-        return waiting ? nowNs - waitingSinceNs - (inFlight ? maxWaitNs : 0) : 0;
+        return waiting ? nowNs - waitingSinceNs - (inFlight ? maxWaitNs + quiet.extraWaitNs : 0) : 0;
     }
 
     boolean isTopicGone() {
