@@ -4,20 +4,11 @@ import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.ClientSession;
 import io.tidemark.kafka.call.KafkaCall;
-import io.tidemark.kafka.call.RequestedTopic;
-import io.tidemark.partition.PartitionId;
-import io.tidemark.security.Right;
 import io.tidemark.transport.ReplyMemory;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
-import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
  * Serves every Fetch as a consumer's, whatever its replica id: it needs READ and ends at the high watermark, or at the
@@ -49,15 +40,32 @@ public final class FetchHandler implements ApiHandler<FetchRequestData> {
 
     @Override
     public void handle(FetchRequestData request, KafkaCall call) {
-        FetchResponseData response = new FetchResponseData();
         FetchState state = FetchState.of(broker, call.session());
+        FetchSession session = state.session();
         boolean hasIds = call.version() >= FIRST_WITH_TOPIC_IDS;
-        Errors invalid = state.session().expand(request, hasIds, call.replyMemory());
+        FetchReply reply = new FetchReply(broker, call, hasIds);
+        FetchResponseData response = reply.response();
+        String rack = request.rackId();
+        boolean isInRack = !rack.isEmpty() && rack.equals(broker.config().rack());
+        boolean redirects = call.version() >= FIRST_REDIRECTED
+                && !broker.config().replicaSelectorClass().isEmpty()
+                && !rack.isEmpty()
+                && !isInRack;
+        boolean readsCommitted = request.isolationLevel() == 1;
+        // A watch stands in for a read only if it was made in the same way, and the Fetch would wait for it.
+        if (request.maxWaitMs() <= 0
+                || request.minBytes() <= 0
+                || redirects
+                || isInRack != state.requests().allowsFollower()
+                || readsCommitted != state.requests().readsCommitted()) {
+            session.wakeAll();
+        }
+        Errors invalid = session.expand(request, hasIds, call.replyMemory());
         if (invalid != Errors.NONE) {
             call.reply(response.setErrorCode(invalid.code()));
             return;
         }
-        long count = 0;
+        long count = session.quietCount();
         for (FetchTopic wanted : request.topics()) {
             count += wanted.partitions().size();
         }
@@ -68,51 +76,26 @@ public final class FetchHandler implements ApiHandler<FetchRequestData> {
         ReplyMemory.Account memory = call.replyMemory();
         if (state.defers(memory.wouldOverflow(bytes))) {
             memory.countRejection();
-            call.reply(state.session().trim(response.setThrottleTimeMs(THROTTLE_MS)));
+            call.reply(session.trim(response.setThrottleTimeMs(THROTTLE_MS)));
             return;
         }
         call.retain(count * PARTITION_BYTES);
-        Map<PartitionId, FetchedPartition> partitions = new LinkedHashMap<>();
-        String rack = request.rackId();
-        boolean isInRack = !rack.isEmpty() && rack.equals(broker.config().rack());
         state.requests().allowFollower(isInRack);
-        state.requests().readCommitted(request.isolationLevel() == 1);
-        boolean hasError = false;
+        state.requests().readCommitted(readsCommitted);
         for (FetchTopic wanted : request.topics()) {
-            RequestedTopic topic = hasIds
-                    ? RequestedTopic.resolve(broker, call, Right.READ, wanted.topicId())
-                    : RequestedTopic.resolve(broker, call, Right.READ, wanted.topic());
-            Errors error = hasIds && topic.isUnknown() ? Errors.UNKNOWN_TOPIC_ID : topic.error();
-            FetchableTopicResponse results =
-                    new FetchableTopicResponse().setTopic(wanted.topic()).setTopicId(wanted.topicId());
-            response.responses().add(results);
-            for (FetchPartition partition : wanted.partitions()) {
-                PartitionId id = topic.partition(partition.partition());
-                PartitionData result = new PartitionData()
-                        .setPartitionIndex(partition.partition())
-                        .setHighWatermark(-1)
-                        .setRecords(MemoryRecords.EMPTY);
-                if (id == null) {
-                    hasError = true;
-                    results.partitions().add(result.setErrorCode(error.code()));
-                } else if (!partitions.containsKey(id)) {
-                    partitions.put(id, new FetchedPartition(id, partition, result, call));
-                    results.partitions().add(result);
-                }
-            }
+            FetchReply.Part part = reply.partFor(new FetchSession.Topic(wanted.topic(), wanted.topicId()));
+            wanted.partitions().forEach(partition -> reply.add(part, partition));
         }
-        boolean mayRedirect = call.version() >= FIRST_REDIRECTED
-                && !broker.config().replicaSelectorClass().isEmpty();
-        if (mayRedirect && !rack.isEmpty() && !isInRack) {
-            partitions.values().forEach(partition -> redirect(partition, rack, state));
+        if (redirects) {
+            reply.partitions().values().forEach(partition -> redirect(partition, rack, state));
         }
-        int waitMs = hasError || partitions.isEmpty() ? 0 : request.maxWaitMs();
+        int waitMs = reply.hasError() || count == 0 ? 0 : request.maxWaitMs();
         if (waitMs > 0 && memory.wouldBeOverShare(bytes)) {
             memory.countRejection();
             response.setThrottleTimeMs(Math.min(waitMs, THROTTLE_MS));
             waitMs = 0;
         }
-        new PendingFetch(request, call, response, partitions, state).start(waitMs);
+        new PendingFetch(request, call, reply, state).start(waitMs);
     }
 
     private void redirect(FetchedPartition partition, String rack, FetchState state) {

@@ -1,10 +1,13 @@
 package io.tidemark.kafka.records;
 
+import io.tidemark.partition.PartitionId;
 import io.tidemark.transport.ReplyMemory;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -18,35 +21,53 @@ import org.jspecify.annotations.Nullable;
  * The incremental fetch session of one connection (KIP-227): requests name only the partitions that have changed, and
  * so do replies. It counts against the reply budget, and is declined or ended if that has no room. Its id is valid only
  * on this connection.
+ *
+ * <p>A partition is <em>quiet</em> while the client knows its offsets, and has not moved from where its {@link
+ * FetchState watch} is parked. A Fetch leaves it out until that watch ends, and so costs only what its other partitions
+ * cost.
  */
 final class FetchSession {
     private static final int ID = 1;
-    private static final int PARTITION_BYTES = 192;
+    private static final int PARTITION_BYTES = 256;
     private static final int TOPIC_BYTES = 256;
     private static final int PARTITIONS_MAX = 100_000;
 
     /** A version has either the name or the id. */
-    private record Topic(String name, Uuid id) {}
+    record Topic(String name, Uuid id) {}
 
-    private static final class Cached {
+    static final class Cached {
+        private final Topic topic;
+        private @Nullable PartitionId quietId;
         private FetchPartition request;
         private long highWatermark = -1;
         private long lastStable = -1;
         private long logStart = -1;
 
-        Cached(FetchPartition request) {
+        private Cached(Topic topic, FetchPartition request) {
+            this.topic = topic;
             this.request = request;
+        }
+
+        Topic topic() {
+            return topic;
+        }
+
+        FetchPartition request() {
+            return request;
         }
     }
 
     private final Map<Topic, Map<Integer, Cached>> topics = new LinkedHashMap<>();
+    // Each partition is in one of these two.
+    private final Set<Cached> active = new LinkedHashSet<>();
+    private final Map<PartitionId, Cached> quiet = new LinkedHashMap<>();
     private ReplyMemory.@Nullable Account memory;
     private long chargedBytes;
     private int nextEpoch;
     private boolean hasIds;
     private boolean isIncremental;
 
-    /** Applies a request to the session, and gives an incremental one all the partitions. */
+    /** Applies a request to the session, and gives an incremental one all partitions that are not quiet. */
     Errors expand(FetchRequestData request, boolean usesIds, ReplyMemory.Account account) {
         isIncremental = request.sessionEpoch() > 0;
         if (!isIncremental) {
@@ -67,30 +88,70 @@ final class FetchSession {
         if (!apply(request, account)) {
             return Errors.FETCH_SESSION_ID_NOT_FOUND;
         }
-        List<FetchTopic> all = new ArrayList<>(topics.size());
-        topics.forEach((topic, partitions) -> all.add(new FetchTopic()
-                .setTopic(topic.name)
-                .setTopicId(topic.id)
-                .setPartitions(partitions.values().stream()
-                        .map(cached -> cached.request)
-                        .toList())));
-        request.setTopics(all);
+        Map<Topic, FetchTopic> wanted = new LinkedHashMap<>();
+        for (Cached cached : active) {
+            wanted.computeIfAbsent(
+                            cached.topic,
+                            key -> new FetchTopic().setTopic(key.name).setTopicId(key.id))
+                    .partitions()
+                    .add(cached.request);
+        }
+        request.setTopics(new ArrayList<>(wanted.values()));
         return Errors.NONE;
+    }
+
+    int quietCount() {
+        return quiet.size();
+    }
+
+    /** Does nothing unless the session has the partition. */
+    void setQuiet(Topic topic, PartitionId id) {
+        Cached cached = topics.getOrDefault(topic, Map.of()).get(id.partition());
+        if (cached != null && quiet.putIfAbsent(id, cached) == null) {
+            cached.quietId = id;
+            active.remove(cached);
+        }
+    }
+
+    /** Returns the partition if it was quiet until now. */
+    @Nullable
+    Cached wake(PartitionId id) {
+        Cached cached = quiet.get(id);
+        if (cached != null) {
+            activate(cached);
+        }
+        return cached;
+    }
+
+    void wakeAll() {
+        List.copyOf(quiet.values()).forEach(this::activate);
+    }
+
+    private void activate(Cached cached) {
+        active.add(cached);
+        quiet.remove(cached.quietId);
+        cached.quietId = null;
     }
 
     /** Returns false if the session was ended for lack of memory. */
     private boolean apply(FetchRequestData request, ReplyMemory.Account account) {
         for (FetchTopic wanted : request.topics()) {
-            Map<Integer, Cached> partitions =
-                    topics.computeIfAbsent(new Topic(wanted.topic(), wanted.topicId()), key -> new LinkedHashMap<>());
-            wanted.partitions()
-                    .forEach(each ->
-                            partitions.computeIfAbsent(each.partition(), index -> new Cached(each)).request = each);
+            Topic topic = new Topic(wanted.topic(), wanted.topicId());
+            Map<Integer, Cached> partitions = topics.computeIfAbsent(topic, key -> new LinkedHashMap<>());
+            // The partitions share one key, whose name is counted once.
+            Topic key = partitions.isEmpty()
+                    ? topic
+                    : partitions.values().iterator().next().topic;
+            for (FetchPartition each : wanted.partitions()) {
+                Cached cached = partitions.computeIfAbsent(each.partition(), index -> new Cached(key, each));
+                cached.request = each;
+                activate(cached);
+            }
         }
         for (FetchRequestData.ForgottenTopic forgotten : request.forgottenTopicsData()) {
             Map<Integer, Cached> partitions = topics.get(new Topic(forgotten.topic(), forgotten.topicId()));
             if (partitions != null) {
-                forgotten.partitions().forEach(partitions::remove);
+                forgotten.partitions().forEach(index -> forget(partitions.remove(index)));
             }
         }
         topics.values().removeIf(Map::isEmpty);
@@ -111,6 +172,13 @@ final class FetchSession {
         chargedBytes = bytes;
         nextEpoch = request.sessionEpoch() == Integer.MAX_VALUE ? 1 : request.sessionEpoch() + 1;
         return true;
+    }
+
+    private void forget(@Nullable Cached cached) {
+        if (cached != null) {
+            active.remove(cached);
+            quiet.remove(cached.quietId);
+        }
     }
 
     /** Sets the session id, and removes from an incremental reply what the client already knows. */
@@ -152,6 +220,8 @@ final class FetchSession {
 
     void close() {
         topics.clear();
+        active.clear();
+        quiet.clear();
         if (memory != null) {
             memory.add(-chargedBytes);
         }

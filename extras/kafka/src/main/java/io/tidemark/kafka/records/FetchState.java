@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class FetchState implements ClientSession.State {
     /** A lane stops reading from a connection that has too many parked requests. */
-    private static final int WATCHES_MAX = LaneLimits.PENDING_PER_CONNECTION_MAX - 1024;
+    private static final int WATCHES_MAX =
+            LaneLimits.READS_PER_REQUEST * (LaneLimits.PENDING_PER_CONNECTION_MAX - 1024);
 
     private static final int LOADS_MAX = 256;
     private static final int WATCH_MS = 10_000;
@@ -109,8 +110,9 @@ final class FetchState implements ClientSession.State {
         Position end = new Position(offsets.end(), offsets.leaderEpoch(), PartitionRequests.UNSET);
         requests.consume(id, end, Schema.NO_RECORDS, WATCH_MS, (reply, frame) -> {
             watches.remove(id);
+            FetchSession.Cached woken = fetchSession.wake(id);
             if (current != null) {
-                current.onWatchEnded(id, reply.code() != ErrorCode.NONE.code());
+                current.onWatchEnded(id, woken, offsets, reply.code() != ErrorCode.NONE.code());
             }
         });
         return true;

@@ -26,6 +26,7 @@ final class FetchedPartition {
     private static final int ABORTED_BYTES = 64;
 
     private final KafkaCall call;
+    private final FetchSession.Topic topic;
     private final PartitionId id;
     private final int maxBytes;
     private final PartitionData result;
@@ -40,14 +41,20 @@ final class FetchedPartition {
     private @Nullable AbortedRanges abortedInRead;
     private int preferredReplica = ReadReplicas.NONE;
 
-    FetchedPartition(PartitionId id, FetchPartition request, PartitionData result, KafkaCall call) {
+    FetchedPartition(
+            FetchSession.Topic topic, PartitionId id, FetchPartition request, PartitionData result, KafkaCall call) {
         this.call = call;
+        this.topic = topic;
         this.id = id;
         this.maxBytes = Math.max(0, request.partitionMaxBytes());
         this.version = call.version();
         this.records = call.newRecords();
         this.result = result.setRecords(records);
         this.position = new Position(request.fetchOffset(), request.currentLeaderEpoch(), request.lastFetchedEpoch());
+    }
+
+    FetchSession.Topic topic() {
+        return topic;
     }
 
     PartitionId id() {
@@ -84,15 +91,23 @@ final class FetchedPartition {
 
     /** Takes the reply from a watch, and returns false unless a read would give the same. */
     boolean replyFrom(@Nullable Offsets watched) {
-        if (watched == null
-                || preferredReplica != ReadReplicas.NONE
-                || position.offset() != watched.end()
-                || !matches(position.leaderEpoch(), watched)
-                || !matches(position.lastFetchedEpoch(), watched)) {
+        if (watched == null || !isAt(watched)) {
             return false;
         }
         setOffsets(watched);
         return true;
+    }
+
+    /** Returns whether the reply has neither records nor an error, and the watch would give the same until it ends. */
+    boolean isQuiet(@Nullable Offsets watched) {
+        return watched != null && offsets != null && records.sizeInBytes() == 0 && isAt(watched);
+    }
+
+    private boolean isAt(Offsets watched) {
+        return preferredReplica == ReadReplicas.NONE
+                && position.offset() == watched.end()
+                && matches(position.leaderEpoch(), watched)
+                && matches(position.lastFetchedEpoch(), watched);
     }
 
     private static boolean matches(int epoch, Offsets watched) {

@@ -44,7 +44,7 @@ final class PendingFetch {
     private static final long LOAD_WAIT_MS = 500;
 
     private final KafkaCall call;
-    private final FetchResponseData response;
+    private final FetchReply reply;
     private final Map<PartitionId, FetchedPartition> partitions;
     private final FetchState state;
     private final int minBytes;
@@ -72,15 +72,10 @@ final class PendingFetch {
     /** Whether to reply as soon as the queued reads are done. */
     private boolean isDue;
 
-    PendingFetch(
-            FetchRequestData request,
-            KafkaCall call,
-            FetchResponseData response,
-            Map<PartitionId, FetchedPartition> partitions,
-            FetchState state) {
+    PendingFetch(FetchRequestData request, KafkaCall call, FetchReply reply, FetchState state) {
         this.call = call;
-        this.response = response;
-        this.partitions = partitions;
+        this.reply = reply;
+        this.partitions = reply.partitions();
         this.state = state;
         this.maxBytes = Math.max(1, Math.min(request.maxBytes(), REPLY_BYTES_MAX));
         this.minBytes = Math.min(request.minBytes(), maxBytes);
@@ -113,9 +108,23 @@ final class PendingFetch {
         advance();
     }
 
-    void onWatchEnded(PartitionId id, boolean hasFailed) {
-        FetchedPartition partition = partitions.get(id);
-        if (partition == null || !watched.remove(id)) {
+    /** {@code woken} is given if the session had left the partition out of this Fetch. */
+    void onWatchEnded(PartitionId id, FetchSession.@Nullable Cached woken, Offsets offsets, boolean hasFailed) {
+        FetchedPartition partition;
+        if (woken == null) {
+            partition = watched.remove(id) ? partitions.get(id) : null;
+        } else if (isDue) {
+            // The next Fetch reads it.
+            return;
+        } else {
+            partition = reply.add(reply.partFor(woken.topic()), woken.request());
+            if (partition != null) {
+                partition.replyFrom(offsets);
+            }
+            isDue = reply.hasError();
+        }
+        if (partition == null) {
+            advance();
             return;
         }
         if (hasFailed) {
@@ -240,6 +249,12 @@ final class PendingFetch {
             loadDeadline.cancel();
         }
         state.onFinished(firstSkipped);
+        for (FetchedPartition partition : partitions.values()) {
+            if (partition.isQuiet(state.watched(partition.id()))) {
+                state.session().setQuiet(partition.topic(), partition.id());
+            }
+        }
+        FetchResponseData response = reply.response();
         call.reply(state.session().trim(bytes > 0 ? response.setThrottleTimeMs(0) : response));
     }
 
