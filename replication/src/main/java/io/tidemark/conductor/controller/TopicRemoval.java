@@ -133,19 +133,23 @@ final class TopicRemoval {
             keys.add(MetadataKeys.partitionState(topic.name(), new PartitionId(topic.topicId(), first + i)));
         }
         Runnable again = () -> removePartitions(topic, first);
+        Runnable proceed = () -> {
+            if (first + keys.size() < topic.partitions()) {
+                removePartitions(topic, first + keys.size());
+            }
+        };
         readAll(
                 keys,
                 found -> {
                     List<Entry> present =
                             found.stream().flatMap(Optional::stream).toList();
-                    int next = first + TopicStorage.PARTITIONS_PER_TXN;
                     if (!present.isEmpty()) {
                         Txn.Builder txn = Txn.builder();
                         present.forEach(entry -> txn.delete(entry.key(), entry.version()));
                         // A leader that is unaware of the deletion may cause a conflict; the next round retries.
-                        commit(txn, present.size(), again, again);
-                    } else if (next < topic.partitions()) {
-                        removePartitions(topic, next);
+                        commit(txn, present.size(), proceed, again);
+                    } else {
+                        proceed.run();
                     }
                 },
                 again);

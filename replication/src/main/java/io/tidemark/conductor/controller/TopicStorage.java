@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Each round reads its keys and writes only the differences, so an unknown outcome is simply retried: a delayed
  * attempt and its retry conflict with each other. After a failover the next controller removes orphaned states, and the
- * next addition overwrites those beyond the partition count.
+ * next addition overwrites those beyond the partition count. The states of a new topic are under a new id, so they are
+ * read only once a round has had to be repeated.
  */
 final class TopicStorage {
     /** A back end allows 100 operations, and the topic key and epoch check need two. */
@@ -139,10 +140,14 @@ final class TopicStorage {
         /** Number of partitions that earlier transactions have stored. */
         private int done;
 
+        /** Whether the store may have states of this change beyond those that are done. */
+        private boolean mayHaveStates;
+
         private Job(TopicChange change, Outcome outcome) {
             this.change = change;
             this.topic = change.topic();
             this.outcome = outcome;
+            this.mayHaveStates = !change.isNew();
         }
 
         private int count() {
@@ -163,7 +168,7 @@ final class TopicStorage {
             CompletableFuture<Optional<Entry>> topicRead = read(MetadataKeys.topic(topic.name()));
             List<CompletableFuture<Optional<Entry>>> reads = new ArrayList<>();
             for (int i = 0; i < count(); i++) {
-                reads.add(read(key(done + i)));
+                reads.add(mayHaveStates ? read(key(done + i)) : CompletableFuture.completedFuture(Optional.empty()));
             }
             List<CompletableFuture<?>> all = new ArrayList<>(reads);
             all.add(topicRead);
@@ -180,7 +185,12 @@ final class TopicStorage {
         }
 
         private void again(Throwable failure) {
-            term.retry(failure, this::round);
+            term.retry(failure, this::repeat);
+        }
+
+        private void repeat() {
+            mayHaveStates = true;
+            round();
         }
 
         private void act(Found found) {
@@ -191,7 +201,11 @@ final class TopicStorage {
                         .map(entry -> MetadataJson.decodeTopic(entry.key().path(), entry.value()))
                         .orElse(null);
                 if (topic.equals(present)) {
-                    committed(found);
+                    if (mayHaveStates) {
+                        committed(found);
+                    } else {
+                        repeat();
+                    }
                     return;
                 }
             } catch (MetadataFormatException broken) {
@@ -284,7 +298,7 @@ final class TopicStorage {
                 if (conflict.opIndex() >= guard) {
                     term.superseded("storing a topic was fenced by a later controller epoch: topic=" + topic.name());
                 } else {
-                    term.later(this::round);
+                    term.later(this::repeat);
                 }
                 return;
             }
