@@ -16,6 +16,11 @@
       <fileMode>0755</fileMode>
     </file>
     <file>
+      <source>src/dist/compiler.options</source>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>src/dist/NOTICE</source>
     </file>
     <file>

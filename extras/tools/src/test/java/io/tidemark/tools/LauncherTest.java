@@ -70,7 +70,8 @@ class LauncherTest {
         source("pom.xml");
         script(
                 "java",
-                "[[ $1 == -version ]] && { echo 'openjdk version \"17.0.15\"'; exit 0; }\n"
+                "[[ $1 == @* && $2 == -version && -n $OTHER_JVM ]] && { echo 'Unrecognized VM option'; exit 1; }\n"
+                        + "[[ $1 == -version || $2 == -version ]] && { echo 'openjdk version \"17.0.15\"'; exit 0; }\n"
                         + "printf 'java:'; printf ' %s' \"$@\"; echo; exit ${JAVA_EXIT:-0}");
         script("javac", "exit 0");
         script(
@@ -152,8 +153,9 @@ class LauncherTest {
         assertTrue(first.output().contains("-pl extras/tools -am\n"), first.output());
         Launched second = launch(project.resolve("tidemark"), Map.of(), "topic", "list");
         assertEquals(
-                "java: --add-exports java.base/jdk.internal.misc=ALL-UNNAMED -Dtidemark.interactive=false"
-                        + " -Dtidemark.commit=unknown -cp "
+                "java: --add-exports java.base/jdk.internal.misc=ALL-UNNAMED @"
+                        + project.toRealPath().resolve("extras/tools/src/dist/compiler.options")
+                        + " -Dtidemark.interactive=false -Dtidemark.commit=unknown -cp "
                         + project.toRealPath().resolve("extras/tools/target/tidemark-tools-1.jar")
                         + " io.tidemark.tools.Tidemark topic list\n",
                 second.output());
@@ -252,6 +254,59 @@ class LauncherTest {
         assertEquals(7, run.exitCode());
         assertTrue(run.output().contains(" -Xmx1g -Da=b -cp "), run.output());
         assertTrue(run.output().endsWith("io.tidemark.tools.Tidemark produce --key-separator a b\n"), run.output());
+    }
+
+    /** Returns the checkout's launcher or the distribution's, with a class archive. */
+    private Path withArchive(boolean isDistribution) throws Exception {
+        if (!isDistribution) {
+            builds();
+            source("extras/tools/target/classes.jsa");
+            return project.resolve("tidemark");
+        }
+        for (String file : List.of("lib/tidemark-tools-1.jar", "lib/Z.jar", "lib/a.jar", "classes.jsa", "bin/other")) {
+            source(file);
+        }
+        Path script = project.resolve("bin/tidemark");
+        Files.copy(launcher().resolveSibling("extras/tools/src/dist/tidemark"), script);
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
+        return script;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldTuneTheCompilerOnlyOfAJvmThatKnowsTheOptions(boolean isDistribution) throws Exception {
+        Path script = withArchive(isDistribution);
+        assertTrue(launch(script, Map.of()).output().contains("/compiler.options "));
+
+        Launched other = launch(script, Map.of("OTHER_JVM", "1"));
+
+        assertEquals(0, other.exitCode(), other.output());
+        assertTrue(other.output().startsWith("java: --add-exports "), other.output());
+        assertFalse(other.output().contains("compiler.options"), other.output());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldNotOverrideTheUsersOptions(boolean isDistribution) throws Exception {
+        Path script = withArchive(isDistribution);
+        for (String variable : List.of("TIDEMARK_OPTS", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS")) {
+            String tuned = launch(script, Map.of(variable, "-Xmx1g -XX:Tier4CompileThreshold=1"))
+                    .output();
+            assertTrue(!tuned.contains("compiler.options") && tuned.contains("-XX:SharedArchiveFile="), tuned);
+
+            String cached =
+                    launch(script, Map.of(variable, "-XX:AOTCache=own.aot")).output();
+            assertTrue(cached.contains("compiler.options") && !cached.contains("-XX:SharedArchiveFile="), cached);
+        }
+    }
+
+    @Test
+    void shouldListTheJarsOfTheDistributionInAFixedOrder() throws Exception {
+        String output = launch(withArchive(true), Map.of()).output();
+
+        assertTrue(
+                output.replace(project.toRealPath() + "/lib/", "").contains(" -cp Z.jar:a.jar:tidemark-tools-1.jar "),
+                output);
     }
 
     // An old Java is no Java; without a package manager it says what to install.

@@ -427,10 +427,27 @@ final class PackagingIT {
         assertTrue(version.contains("\ncommit "), version);
     }
 
+    /** Recording the archive runs the demo. */
     @Test
     @Tag("long")
-    void shouldRunTheDemoOutsideTheCheckout() throws Exception {
-        run(List.of(cli.toString(), "demo", "--coordination", "local", "--records", "1000", "--kill", "none"));
+    void shouldUseAClassArchiveAndIgnoreAStaleOrDamagedOneSilently() throws Exception {
+        Path home = cli.toRealPath().getParent().getParent();
+        List<String> version = List.of(cli.toString(), "--version");
+        List<String> loads = List.of("env", "TIDEMARK_OPTS=-Xlog:class+load", cli.toString(), "--version");
+        String archived = "io.tidemark.tools.Tidemark source: shared objects file";
+        String expected = run(version);
+
+        run(List.of(cli.toString(), "--archive-classes"));
+        assertTrue(run(loads).contains(archived));
+        assertEquals(expected, run(version));
+
+        run(List.of("sh", "-c", "touch \"$0\"/lib/*.jar", home.toString()));
+        assertFalse(run(loads).contains(archived));
+        assertEquals(expected, run(version));
+
+        Files.delete(home.resolve("classes.jsa"));
+        Files.writeString(home.resolve("classes.jsa"), "damaged");
+        assertEquals(expected, run(version));
     }
 
     /** In this scenario a log fails, which is logged through both SLF4J and System.Logger. */

@@ -57,9 +57,9 @@ public final class ChildProcess {
             options.addAll(
                     List.of("-XX:SharedArchiveFile=" + classes, "-Xlog:cds*=off", "-D" + CLASSES + "=" + classes));
         }
-        // A limit on the JIT compiler saves the most CPU in short-lived children. The export selects Agrona's buffers.
+        // Limits on the JIT compiler save the most CPU in short-lived children. The export selects Agrona's buffers.
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .filter(option -> option.startsWith("-XX:TieredStopAtLevel=") || option.startsWith("--add-exports"))
+                .filter(option -> option.matches("(-XX:Tier|-XX:CompileCommand=|--add-exports).*"))
                 .forEach(options::add);
         options.addAll(command.jvmOptions());
         String[] arguments = command.arguments().toArray(String[]::new);
