@@ -52,6 +52,17 @@
     </profile>
     <profile>
       <!-- Used together with the profile kafka. -->
+      <id>kafka-tools</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-tools</artifactId>
+          <version>${peer.version}</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- Used together with the profile kafka. -->
       <id>spring-kafka</id>
       <dependencies>
         <dependency>

@@ -1,6 +1,7 @@
 package io.tidemark.jmh.cluster;
 
 import io.tidemark.jmh.cluster.Load.Option;
+import io.tidemark.security.internal.DevelopmentCa;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +23,11 @@ public enum ClusterType {
     TIDEMARK_LISTENER(null),
     /** Three broker JVMs and a client JVM. */
     KAFKA("kafka", Option.RETENTION, Option.KAFKA_CLIENT, Option.KAFKA_DEFAULTS),
-    /** The same, with Spring for Apache Kafka. */
+    /** The same, with mutual TLS on every connection to a broker. */
+    KAFKA_TLS("kafka"),
+    /** Without the frequent checks of retention, whose CPU time grows with the number of partitions. */
+    KAFKA_QUIET("kafka"),
+    /** Kafka's brokers, with Spring for Apache Kafka. */
     SPRING("spring-kafka", Option.CONSUMER_PROTOCOL),
     /** Three nodes in one JVM; tasks are applied at the leader. */
     JRAFT("jraft", Option.FSYNC, Option.COUNTER, Option.COUNTER_READ),
@@ -45,18 +50,23 @@ public enum ClusterType {
     }
 
     boolean supports(Load load) {
-        return (load.option() == Option.NONE || options.contains(load.option()))
-                && (!load.needsTopic()
-                        || Set.of(TIDEMARK_TCP, TIDEMARK_ETCD, TIDEMARK_POSTGRESQL, KAFKA, SPRING)
-                                .contains(this));
+        boolean hasTopics = switch (this) {
+            case TIDEMARK_TCP, TIDEMARK_ETCD, TIDEMARK_POSTGRESQL, TIDEMARK_LISTENER, KAFKA, KAFKA_QUIET, SPRING ->
+                true;
+            case TIDEMARK_TLS, TIDEMARK_ONE_JVM, TIDEMARK_YIELDING, KAFKA_TLS, JRAFT, AERON -> false;
+        };
+        return (load.option() == Option.NONE || options.contains(load.option())) && (hasTopics || !load.needsTopic());
     }
 
     RunningCluster start(Site site) throws Exception {
+        if (this == TIDEMARK_TLS || this == KAFKA_TLS) {
+            DevelopmentCa.create(site.directory().resolve("tls")).issue("node");
+        }
         return switch (this) {
             case TIDEMARK_TCP, TIDEMARK_ETCD, TIDEMARK_POSTGRESQL, TIDEMARK_TLS, TIDEMARK_ONE_JVM, TIDEMARK_YIELDING ->
                 new TidemarkCluster(site, this);
             case TIDEMARK_LISTENER -> new TidemarkCluster(site, this).kafkaClients();
-            case KAFKA, SPRING -> new KafkaClients(site, KafkaCluster.start(site));
+            case KAFKA, KAFKA_TLS, KAFKA_QUIET, SPRING -> new KafkaClients(site, KafkaCluster.start(site, this));
             case JRAFT -> new JraftCluster(site.directory());
             case AERON -> new AeronNodes(site.directory());
         };

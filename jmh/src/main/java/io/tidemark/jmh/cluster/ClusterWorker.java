@@ -14,7 +14,8 @@ import org.agrona.IoUtil;
 
 /**
  * Starts one cluster and takes a sample for each line {@code LOAD MILLISECONDS} of standard input. For example, with
- * the argument {@code tidemark_tcp}: {@code throughput:100:3:none 2000}.
+ * the argument {@code tidemark_tcp}: {@code throughput:100:3:none 2000}. A second argument replaces {@code
+ * jmh/target/peers} as the directory of the peers' class paths.
  */
 public final class ClusterWorker {
     /** Starts an output line that continues with {@code name=value} metrics. Libraries may print other lines. */
@@ -29,14 +30,16 @@ public final class ClusterWorker {
             System.exit(1);
         });
         try {
-            serve(ClusterType.valueOf(arguments[0].toUpperCase(Locale.ROOT)));
+            serve(
+                    ClusterType.valueOf(arguments[0].toUpperCase(Locale.ROOT)),
+                    Path.of(arguments.length > 1 ? arguments[1] : "jmh/target/peers"));
         } catch (Exception e) {
             throw new IllegalStateException("the cluster failed", e);
         }
         System.exit(0);
     }
 
-    private static void serve(ClusterType type) throws Exception {
+    private static void serve(ClusterType type, Path peers) throws Exception {
         Path directory = Files.createTempDirectory("tidemark-cluster");
         Runtime.getRuntime().addShutdownHook(new Thread(() -> {
             ProcessHandle.current().children().forEach(node -> {
@@ -48,6 +51,7 @@ public final class ClusterWorker {
         Site site = new Site(directory);
         RunningCluster cluster = type.start(site);
         Failovers failovers = new Failovers(site, cluster);
+        QuietPartitions quiet = new QuietPartitions(site, cluster);
         Map<Load, GroupJoins> groups = new HashMap<>();
         Map<Load, Integer> seeds = new HashMap<>();
         BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -64,6 +68,8 @@ public final class ClusterWorker {
                     groups.computeIfAbsent(load, key -> new GroupJoins(cluster, key))
                             .sample();
                 case ROLL -> new RollingDeployment(cluster, load).sample(seeds.merge(load, 1, Integer::sum));
+                case QUIET -> quiet.sample(load, Duration.ofMillis(Long.parseLong(words[1])));
+                case TOOLS -> new KafkaTools(site, peers, load).sample(cluster);
                 default -> LoadGenerator.sample(cluster, load, Duration.ofMillis(Long.parseLong(words[1])));
             };
             System.out.println(metrics.entrySet().stream()

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** Measures how much of the CPU time of this JVM and its descendants their JIT compilers take. Needs Linux. */
+/** Measures how much of the CPU time of some JVMs their JIT compilers take. Needs Linux. */
 public final class CompilerShare {
     /** The name of the metric, which is a percentage. */
     public static final String METRIC = "jit";
@@ -16,17 +16,30 @@ public final class CompilerShare {
     /** The fields of a {@code stat} file after the name that precede the user and the system time. */
     private static final int FIELDS_BEFORE_TIMES = 11;
 
-    private final List<Path> processes = Stream.concat(
-                    Stream.of(ProcessHandle.current()), ProcessHandle.current().descendants())
-            .map(process -> Path.of("/proc", Long.toString(process.pid())))
-            .toList();
-    private final List<Path> compilers =
-            processes.stream().flatMap(CompilerShare::compilersOf).toList();
-    private final long compilerTicks = ticks(compilers);
-    private final long allTicks = ticks(processes);
+    private static final double TICKS_PER_SECOND = 100;
 
-    /** Starts measuring. */
-    public CompilerShare() {}
+    private final List<Path> processes;
+    private final List<Path> compilers;
+    private final long compilerTicks;
+    private final long allTicks;
+
+    /** Starts measuring this JVM and its descendants. */
+    public CompilerShare() {
+        this(Stream.concat(
+                Stream.of(ProcessHandle.current()), ProcessHandle.current().descendants()));
+    }
+
+    CompilerShare(Stream<ProcessHandle> jvms) {
+        processes = jvms.map(jvm -> Path.of("/proc", Long.toString(jvm.pid()))).toList();
+        compilers = processes.stream().flatMap(CompilerShare::compilersOf).toList();
+        compilerTicks = ticks(compilers);
+        allTicks = ticks(processes);
+    }
+
+    /** Returns the CPU time of all other threads. */
+    double otherSeconds() {
+        return ((ticks(processes) - allTicks) - (ticks(compilers) - compilerTicks)) / TICKS_PER_SECOND;
+    }
 
     public double percent() {
         return 100.0 * Math.max(0, ticks(compilers) - compilerTicks) / Math.max(1, ticks(processes) - allTicks);

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Kills a broker, and measures the {@code ms} until each partition has acknowledged a record. For a restart, the
- * broker starts again at once. All samples of a load use one topic.
+ * broker starts again at once. All samples of a load use one topic, and the first also has its {@code create-ms}.
  */
 final class Failovers {
     private final Site site;
@@ -21,9 +21,12 @@ final class Failovers {
     }
 
     Map<String, Double> sample(Load load) throws Exception {
+        Map<String, Double> metrics = new HashMap<>();
         TopicSender sender = senders.get(load);
         if (sender == null) {
+            long openedNs = System.nanoTime();
             sender = (TopicSender) cluster.open(load, () -> {});
+            metrics.put("create-ms", (System.nanoTime() - openedNs) / 1e6);
             senders.put(load, sender);
         }
         long startNs = System.nanoTime();
@@ -34,7 +37,8 @@ final class Failovers {
             failedOver = sender;
         }
         sender.sendToEachPartition();
-        return Map.of("ms", (System.nanoTime() - startNs) / 1e6);
+        metrics.put("ms", (System.nanoTime() - startNs) / 1e6);
+        return metrics;
     }
 
     /** After a failover, restarts the broker and gives it its partitions back. Only a further sample needs that. */

@@ -19,7 +19,7 @@ public final class Jvm {
 
     /** Returns a command that keeps its temporary files in {@code directory}. */
     public static ProcessBuilder command(
-            String classPath, boolean hasFlag, Path directory, Class<?> main, List<String> arguments) {
+            String classPath, boolean hasFlag, Path directory, String main, List<String> arguments) {
         List<String> options = new ArrayList<>(List.of(
                 "-Xms1g",
                 "-Xmx1g",
@@ -35,12 +35,12 @@ public final class Jvm {
         if (hasFlag) {
             options.add("--add-exports=java.base/jdk.internal.misc=ALL-UNNAMED");
         }
-        return Processes.java(options, main.getName(), arguments.toArray(String[]::new));
+        return Processes.java(options, main, arguments.toArray(String[]::new));
     }
 
     /** Starts a node, which must call {@link #haltWithParent}. */
     static Process startNode(Path directory, Class<?> main, String... arguments) throws IOException {
-        return command(CLASS_PATH, HAS_FLAG, directory, main, List.of(arguments))
+        return command(CLASS_PATH, HAS_FLAG, directory, main.getName(), List.of(arguments))
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();

@@ -1,6 +1,7 @@
 package io.tidemark.jmh.cluster;
 
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +42,16 @@ final class KafkaClients implements RunningCluster {
     KafkaClients(Site site, String bootstrap) {
         this.site = site;
         this.bootstrap = bootstrap;
-        admin = Admin.create(Map.<String, Object>of("bootstrap.servers", bootstrap, "default.api.timeout.ms", 120_000));
+        Map<String, Object> config = connection();
+        config.put("default.api.timeout.ms", 120_000);
+        admin = Admin.create(config);
         Startup.await("all brokers", () -> join(admin.describeCluster().nodes()).size() == Startup.NODES);
+    }
+
+    private Map<String, Object> connection() {
+        Map<String, Object> config = new HashMap<>(KafkaCluster.security(site));
+        config.put("bootstrap.servers", bootstrap);
+        return config;
     }
 
     @Override
@@ -54,8 +63,7 @@ final class KafkaClients implements RunningCluster {
                 .all()
                 .get();
 
-        Map<String, Object> config = new HashMap<>();
-        config.put("bootstrap.servers", bootstrap);
+        Map<String, Object> config = connection();
         config.put("acks", "all");
         if (load.option() != Load.Option.KAFKA_DEFAULTS) {
             config.put("batch.size", load.isBatched() ? 256 << 10 : 16 << 10);
@@ -137,6 +145,16 @@ final class KafkaClients implements RunningCluster {
         @Override
         public void sendTo(int partition) throws Exception {
             producer.send(new ProducerRecord<>(topic, partition, null, value)).get();
+        }
+
+        @Override
+        public void send(int partition, byte[] ownValue) {
+            var unused = producer.send(new ProducerRecord<>(topic, partition, null, ownValue), callback);
+        }
+
+        /** Returns the options that direct one of Kafka's tools to the topic. */
+        List<String> toolOptions() {
+            return List.of("--bootstrap-server", bootstrap, "--topic", topic);
         }
 
         @Override
@@ -224,6 +242,13 @@ final class KafkaClients implements RunningCluster {
         @Override
         public int poll() {
             return consumer.poll(Duration.ofSeconds(1)).count();
+        }
+
+        @Override
+        public List<byte[]> pollValues() {
+            List<byte[]> values = new ArrayList<>();
+            consumer.poll(Duration.ofSeconds(1)).forEach(record -> values.add(record.value()));
+            return values;
         }
 
         @Override

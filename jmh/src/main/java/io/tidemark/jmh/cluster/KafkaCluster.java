@@ -5,6 +5,7 @@ import java.io.PrintStream;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Properties;
 import org.apache.kafka.common.Uuid;
 
@@ -13,13 +14,13 @@ final class KafkaCluster {
     private KafkaCluster() {}
 
     /** Returns the address of the first broker, which may not listen yet. */
-    static String start(Site site) throws IOException {
+    static String start(Site site, ClusterType type) throws IOException {
         Path directory = site.directory();
         String clusterId = Uuid.randomUuid().toString();
         for (int id = 0; id < Startup.NODES; id++) {
             Path file = directory.resolve(id + ".properties");
             try (Writer writer = Files.newBufferedWriter(file)) {
-                brokerProperties(site, id).store(writer, null);
+                brokerProperties(site, type, id).store(writer, null);
             }
             site.start(
                     id,
@@ -45,9 +46,10 @@ final class KafkaCluster {
                 new String[] {arguments[0]});
     }
 
-    private static Properties brokerProperties(Site site, int id) {
+    private static Properties brokerProperties(Site site, ClusterType type, int id) {
+        String protocol = type == ClusterType.KAFKA_TLS ? "SSL" : "PLAINTEXT";
         String controller = Startup.HOST + ":" + site.port(Startup.NODES);
-        String listener = "PLAINTEXT://" + Startup.HOST + ":" + site.port(id);
+        String listener = protocol + "://" + Startup.HOST + ":" + site.port(id);
         int cores = Runtime.getRuntime().availableProcessors();
         Properties properties = new Properties();
         properties.setProperty("node.id", Integer.toString(id));
@@ -69,8 +71,30 @@ final class KafkaCluster {
         properties.setProperty("replica.fetch.backoff.ms", "50");
         properties.setProperty("log.initial.task.delay.ms", "100");
         properties.setProperty("log.segment.delete.delay.ms", "100");
-        properties.setProperty("log.retention.check.interval.ms", "500");
-
+        if (type != ClusterType.KAFKA_QUIET) {
+            properties.setProperty("log.retention.check.interval.ms", "500");
+        }
+        if (type == ClusterType.KAFKA_TLS) {
+            properties.putAll(security(site));
+            properties.setProperty("ssl.client.auth", "required");
+            properties.setProperty("security.inter.broker.protocol", protocol);
+            // Tidemark's ZooKeeper has no TLS either.
+            properties.setProperty("listener.security.protocol.map", "SSL:SSL,CONTROLLER:PLAINTEXT");
+        }
         return properties;
+    }
+
+    /** Every process uses TLS if there are certificates, with the cipher that Tidemark prefers. */
+    static Map<String, String> security(Site site) {
+        Path tls = site.directory().resolve("tls");
+        return Files.exists(tls)
+                ? Map.of(
+                        "security.protocol", "SSL",
+                        "ssl.cipher.suites", "TLS_AES_128_GCM_SHA256",
+                        "ssl.keystore.type", "PEM",
+                        "ssl.keystore.location", tls.resolve("node.pem").toString(),
+                        "ssl.truststore.type", "PEM",
+                        "ssl.truststore.location", tls.resolve("ca.crt").toString())
+                : Map.of();
     }
 }

@@ -34,7 +34,11 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         /** One per second to each partition, while a member joins a group of Kafka's consumers. */
         JOIN,
         /** 25 per second, while five instances of a listener are replaced. */
-        ROLL
+        ROLL,
+        /** 100 per second to random partitions, all of which one consumer reads. */
+        QUIET,
+        /** As Kafka's producer performance test sends them. Its consumer performance test then reads them. */
+        TOOLS
     }
 
     /** A change to the records or the configuration. A probe sends 100 B at a fixed rate to another topic. */
@@ -94,8 +98,12 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         };
     }
 
-    boolean usesKafkaClients() {
-        return pace == Pace.JOIN || option == Option.KAFKA_CLIENT || option == Option.KAFKA_DEFAULTS;
+    /** Returns whether the load uses Kafka's clients on Tidemark too. */
+    public boolean usesKafkaClients() {
+        return pace == Pace.JOIN
+                || pace == Pace.TOOLS
+                || option == Option.KAFKA_CLIENT
+                || option == Option.KAFKA_DEFAULTS;
     }
 
     /** Returns whether the load needs a {@link RunningCluster.TopicSender}. */

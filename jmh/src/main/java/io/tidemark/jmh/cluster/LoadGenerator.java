@@ -67,8 +67,8 @@ final class LoadGenerator {
             case FAN_OUT -> fanOut((TopicSender) sender);
             case CONSUME -> consume((TopicSender) sender);
             case CATCH_UP -> catchUp((TopicSender) sender);
-            case FAILOVER, FIRST_FAILOVER, RESTART, JOIN, ROLL ->
-                throw new IllegalArgumentException("the load has no duration: load=" + load);
+            case FAILOVER, FIRST_FAILOVER, RESTART, JOIN, ROLL, QUIET, TOOLS ->
+                throw new IllegalArgumentException("another class samples this load: load=" + load);
         };
     }
 

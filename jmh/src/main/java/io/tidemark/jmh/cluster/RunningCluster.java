@@ -1,6 +1,7 @@
 package io.tidemark.jmh.cluster;
 
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
@@ -46,6 +47,9 @@ interface RunningCluster {
         /** Sends a record to one partition, and waits for it. */
         void sendTo(int partition) throws Exception;
 
+        /** Sends another value than the load's to one partition, and does not wait. */
+        void send(int partition, byte[] ownValue);
+
         /** Starts a listener in the topic's group, with its own connections. */
         Instance listen(Handler handler);
 
@@ -71,6 +75,8 @@ interface RunningCluster {
     interface Reader extends AutoCloseable {
         /** Returns the number of records received. */
         int poll();
+
+        List<byte[]> pollValues();
 
         void rewind();
 

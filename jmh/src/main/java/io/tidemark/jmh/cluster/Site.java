@@ -48,6 +48,12 @@ final class Site {
         nodes.put(id, new Node(Jvm.startNode(directory, main, arguments), main, List.of(arguments)));
     }
 
+    /** Starts measuring the CPU time of the brokers' JVMs. */
+    CompilerShare measureBrokers() {
+        return new CompilerShare(
+                nodes.values().stream().map(node -> node.process().toHandle()));
+    }
+
     /** Sends SIGKILL to a broker, and waits until its process has ended. */
     void kill(int id) throws InterruptedException {
         Objects.requireNonNull(nodes.get(id)).process().destroyForcibly().waitFor();

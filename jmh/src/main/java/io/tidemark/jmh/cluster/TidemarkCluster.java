@@ -19,7 +19,6 @@ import io.tidemark.jmh.cluster.RunningCluster.TopicSender;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.ClientAuth;
 import io.tidemark.security.SecurityConfig;
-import io.tidemark.security.internal.DevelopmentCa;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
@@ -55,9 +54,6 @@ final class TidemarkCluster implements RunningCluster {
         this.site = site;
         Path directory = site.directory();
         isEmbedded = type == ClusterType.TIDEMARK_ONE_JVM || type == ClusterType.TIDEMARK_YIELDING;
-        if (type == ClusterType.TIDEMARK_TLS) {
-            DevelopmentCa.create(directory.resolve("tls")).issue("node");
-        }
         String coordination = switch (type) {
             case TIDEMARK_ETCD -> LoopbackEtcd.start(directory).uri();
             case TIDEMARK_POSTGRESQL -> LoopbackPostgres.start(directory).uri("bench");
@@ -224,6 +220,11 @@ final class TidemarkCluster implements RunningCluster {
         }
 
         @Override
+        public void send(int partition, byte[] ownValue) {
+            producer.send(topic, partition, null, ownValue, callback);
+        }
+
+        @Override
         public Instance listen(Handler handler) {
             Client own = Client.connect(Startup.HOST + ":" + site.port(0));
             Listener listener = own.listen(Topic.of(topic, ValueCodec.of(bytes -> bytes, bytes -> bytes)), topic)
@@ -316,6 +317,13 @@ final class TidemarkCluster implements RunningCluster {
         @Override
         public int poll() {
             return consumer.poll(Duration.ofSeconds(1)).size();
+        }
+
+        @Override
+        public List<byte[]> pollValues() {
+            return consumer.poll(Duration.ofSeconds(1)).stream()
+                    .map(record -> Objects.requireNonNull(record.value()))
+                    .toList();
         }
 
         @Override

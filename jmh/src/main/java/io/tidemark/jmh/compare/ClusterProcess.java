@@ -43,7 +43,11 @@ final class ClusterProcess implements AutoCloseable {
                 + build.suffix() + ".log");
         // Aeron does not start without the flag.
         process = Jvm.command(
-                        classPath, Jvm.HAS_FLAG || type == ClusterType.AERON, directory, main, List.of(type.name()))
+                        classPath,
+                        Jvm.HAS_FLAG || type == ClusterType.AERON,
+                        directory,
+                        main.getName(),
+                        List.of(type.name(), target.resolve("peers").toString()))
                 .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
                 .start();
     }

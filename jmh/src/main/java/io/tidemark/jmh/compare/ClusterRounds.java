@@ -161,8 +161,9 @@ final class ClusterRounds implements AutoCloseable {
                 switch (load.pace()) {
                     case THROUGHPUT -> load.option() == Load.Option.RETENTION ? 8_000 : 2_000;
                     case STEADY, FIXED_RATE, FAN_OUT -> 5_000;
+                    case QUIET -> 4_000;
                     case ONE_IN_FLIGHT, END_TO_END, CONSUME -> 1_500;
-                    case CATCH_UP, FAILOVER, FIRST_FAILOVER, RESTART, JOIN, ROLL -> 0;
+                    case CATCH_UP, FAILOVER, FIRST_FAILOVER, RESTART, JOIN, ROLL, TOOLS -> 0;
                 });
     }
 
