@@ -7,18 +7,20 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.agrona.CloseHelper;
 
 /**
  * Measures one load after another: it warms each cluster with the load, and then samples them in turns. A cluster runs
- * from its first load to its last, except that failovers and joins get new clusters. One that fails is started again
- * for the next load.
+ * from its first load to its last, but some loads get new clusters. So does any load whose clusters have not all run
+ * the same loads before, because one of them would be warmer.
  */
 final class ClusterRounds implements AutoCloseable {
     /** The duration of a cluster's first failover, which runs code that no JVM of the cluster has run before. */
@@ -30,15 +32,18 @@ final class ClusterRounds implements AutoCloseable {
     /** Large batches alone make too few requests for the JIT to compile the request path. */
     private static final Load REQUESTS = new Load(Load.Pace.ONE_IN_FLIGHT, 100, 1, Load.Option.NONE);
 
+    /** Tidemark's own clients warm neither its Kafka port nor Kafka's clients. */
+    private static final Load KAFKA_REQUESTS = new Load(Load.Pace.ONE_IN_FLIGHT, 100, 1, Load.Option.KAFKA_CLIENT);
+
     /** The loads of a run share this time, because each also warms the cluster for the next. */
     private static final Duration WARMUP_OF_RUN = Duration.ofMinutes(2);
 
     private static final Duration WARMUP_SHARE_MIN = Duration.ofSeconds(20);
 
-    /** The first warm-up compiles most of a cluster's code, and Kafka has much more of it. */
+    /** The first warm-up compiles most of a cluster's code. */
     private static final Duration FIRST_WARMUP_MAX = Duration.ofSeconds(45);
 
-    private static final int KAFKA_WARMUP_FACTOR = 3;
+    private static final Duration SHORT_FIRST_WARMUP_MAX = Duration.ofSeconds(10);
 
     private record Cluster(Build build, ClusterType type) {
         static Cluster of(Source.Cluster source) {
@@ -51,19 +56,28 @@ final class ClusterRounds implements AutoCloseable {
         }
     }
 
-    private final Map<Cluster, ClusterProcess> processes = new LinkedHashMap<>();
+    /** A running cluster. {@code loads} are those that were measured on it, and {@code requests} its first warm-ups. */
+    private record Running(ClusterProcess process, List<Load> loads, Set<Load> requests) {}
+
+    private interface Step {
+        void take(Source.Cluster source) throws IOException, InterruptedException;
+    }
+
+    private final Map<Cluster, Running> running = new LinkedHashMap<>();
     private final Effort effort;
     private final Path target;
+    private final Set<Source> inReadme;
 
     /** After this time a load is measured anyway, and the page marks its figure. */
     private final long warmupMaxNs;
 
-    ClusterRounds(Effort effort, Path target, List<Source.Cluster> all) {
+    ClusterRounds(Effort effort, Path target, List<Source.Cluster> all, Set<Source> inReadme) {
         long loads = all.stream().map(Source.Cluster::load).distinct().count();
         long shareNs = Math.max(WARMUP_SHARE_MIN.toNanos(), WARMUP_OF_RUN.toNanos() / Math.max(1, loads));
         warmupMaxNs = effort == Effort.BRIEF ? shareNs / 2 : shareNs;
         this.effort = effort;
         this.target = target;
+        this.inReadme = inReadme;
     }
 
     /** Measures the sources of one section. {@code later} are those of the following sections. */
@@ -75,17 +89,29 @@ final class ClusterRounds implements AutoCloseable {
                     .filter(source -> withoutPeerOption(source.load()).equals(load))
                     .toList();
             left.removeAll(turns);
-            measure(new ArrayList<>(turns), samples);
+            List<Cluster> clusters = turns.stream().map(Cluster::of).distinct().toList();
+            if (needsNewCluster(load)) {
+                close();
+            } else if (clusters.stream().map(this::loadsOf).distinct().count() > 1) {
+                clusters.forEach(this::stop);
+            }
+            measure(load, new ArrayList<>(turns), samples);
+            clusters.forEach(cluster -> loadsOf(cluster).add(load));
             List<Cluster> needed = Stream.concat(left.stream(), later.stream())
                     .filter(source -> !needsNewCluster(source.load()))
                     .map(Cluster::of)
                     .toList();
-            for (Cluster cluster : List.copyOf(processes.keySet())) {
+            for (Cluster cluster : List.copyOf(running.keySet())) {
                 if (!needed.contains(cluster) || needsNewCluster(load)) {
-                    CloseHelper.close(processes.remove(cluster));
+                    stop(cluster);
                 }
             }
         }
+    }
+
+    private List<Load> loadsOf(Cluster cluster) {
+        Running state = running.get(cluster);
+        return state == null ? new ArrayList<>() : state.loads();
     }
 
     /** Loads that differ only in a peer's setting take turns. */
@@ -96,45 +122,96 @@ final class ClusterRounds implements AutoCloseable {
     }
 
     private static boolean needsNewCluster(Load load) {
-        return load.pace() == Load.Pace.FAILOVER
-                || load.pace() == Load.Pace.FIRST_FAILOVER
-                || load.pace() == Load.Pace.JOIN;
+        return switch (load.pace()) {
+            case FAILOVER, FIRST_FAILOVER, JOIN, ROLL, QUIET -> true;
+            default -> false;
+        };
     }
 
-    /** The round before the first is the warm-up, or the first failover or join. Restarts and rolls have none. */
-    private void measure(List<Source.Cluster> turns, Samples samples) throws InterruptedException {
-        long startNs = System.nanoTime();
-        for (int round = -1; effort.needsRound(round, System.nanoTime() - startNs); round++) {
-            for (Source.Cluster source : turns) {
-                Cluster cluster = Cluster.of(source);
-                try {
-                    if (round >= 0) {
-                        Thread.sleep(PAUSE.toMillis());
-                        samples.add(source, sample(cluster, source.load(), "sample"));
-                    } else if (needsNewCluster(source.load())) {
-                        Double ms = sample(cluster, source.load(), "first").get("ms");
-                        samples.add(source, Map.of(FIRST_FAILOVER, Objects.requireNonNull(ms)));
-                    } else if (source.load().pace() != Load.Pace.RESTART
-                            && source.load().pace() != Load.Pace.ROLL) {
-                        warm(cluster, source.load(), warmupMaxNs);
-                        startNs = System.nanoTime();
-                    }
-                } catch (IOException e) {
-                    System.err.println("compare: " + cluster + " failed: " + e);
-                    samples.fail(source, e.toString());
-                    CloseHelper.close(processes.remove(cluster));
-                }
+    /** Before the rounds comes the warm-up, or the first failover or join. Restarts and rolls have neither. */
+    private void measure(Load load, List<Source.Cluster> turns, Samples samples) throws InterruptedException {
+        switch (load.pace()) {
+            case FAILOVER, FIRST_FAILOVER -> firstFailovers(turns, samples);
+            case JOIN -> takeTurns(turns, samples, source -> sample(Cluster.of(source), source.load(), "first"));
+            case RESTART, ROLL -> {}
+            default -> {
+                List<Cluster> clusters = turns.stream().map(Cluster::of).toList();
+                // A cluster that has two turns must not get twice the time.
+                takeTurns(
+                        turns,
+                        samples,
+                        source -> warm(source, warmupMaxNs / Collections.frequency(clusters, Cluster.of(source))));
             }
-            turns.removeIf(source -> samples.hasFailed(source) || source.load().pace() == Load.Pace.FIRST_FAILOVER);
-            Collections.reverse(turns);
         }
+        if (load.pace() == Load.Pace.FIRST_FAILOVER) {
+            return;
+        }
+        boolean isInReadme = load.pace() != Load.Pace.FAILOVER && turns.stream().anyMatch(inReadme::contains);
+        long startNs = System.nanoTime();
+        for (int round = 0;
+                effort.needsRound(round, System.nanoTime() - startNs) || (isInReadme && round < effort.readmeRounds());
+                round++) {
+            takeTurns(turns, samples, source -> {
+                Thread.sleep(PAUSE.toMillis());
+                samples.add(source, sample(Cluster.of(source), source.load(), "sample"));
+            });
+        }
+    }
+
+    /** A cluster has only one first failover, so each round starts new ones. Those of the last round keep running. */
+    private void firstFailovers(List<Source.Cluster> turns, Samples samples) throws InterruptedException {
+        Step first = source -> {
+            Map<String, Double> metrics = new HashMap<>(sample(Cluster.of(source), source.load(), "first"));
+            metrics.put(FIRST_FAILOVER, Objects.requireNonNull(metrics.remove("ms")));
+            samples.add(source, metrics);
+        };
+        List<Source.Cluster> repeated = new ArrayList<>(turns);
+        repeated.retainAll(inReadme);
+        for (int round = 1; round < effort.readmeRounds(); round++) {
+            takeTurns(repeated, samples, source -> {
+                first.take(source);
+                stop(Cluster.of(source));
+            });
+        }
+        takeTurns(turns, samples, first);
+    }
+
+    /** Takes the step for each source that has not failed, and then reverses their order. */
+    private void takeTurns(List<Source.Cluster> turns, Samples samples, Step step) throws InterruptedException {
+        turns.removeIf(samples::hasFailed);
+        for (Source.Cluster source : turns) {
+            try {
+                step.take(source);
+            } catch (IOException e) {
+                System.err.println("compare: " + Cluster.of(source) + " failed: " + e);
+                samples.fail(source, e.toString());
+                stop(Cluster.of(source));
+            }
+        }
+        Collections.reverse(turns);
+    }
+
+    private void warm(Source.Cluster source, long limitNs) throws IOException {
+        Cluster cluster = Cluster.of(source);
+        Load load = source.load();
+        // These two loads do too little work to become warm, so they get only one sample for it.
+        boolean staysCold = load.pace() == Load.Pace.QUIET || load.pace() == Load.Pace.TOOLS;
+        Load requests =
+                cluster.type() == ClusterType.TIDEMARK_TCP && load.usesKafkaClients() ? KAFKA_REQUESTS : REQUESTS;
+        if (!running.containsKey(cluster)) {
+            // This sample waits for the start, which takes longer for some systems and must not shorten their warm-up.
+            sample(cluster, requests, "start");
+        }
+        if (start(cluster).requests().add(requests) && !withoutPeerOption(load).equals(requests)) {
+            warm(
+                    cluster,
+                    requests,
+                    (staysCold && effort != Effort.FULL ? SHORT_FIRST_WARMUP_MAX : FIRST_WARMUP_MAX).toNanos());
+        }
+        warm(cluster, load, staysCold ? 0 : limitNs);
     }
 
     private void warm(Cluster cluster, Load load, long limitNs) throws IOException {
-        if (!processes.containsKey(cluster) && !load.equals(REQUESTS)) {
-            int factor = cluster.type() == ClusterType.KAFKA ? KAFKA_WARMUP_FACTOR : 1;
-            warm(cluster, REQUESTS, factor * FIRST_WARMUP_MAX.toNanos());
-        }
         long startNs = System.nanoTime();
         boolean isWarm;
         do {
@@ -142,13 +219,25 @@ final class ClusterRounds implements AutoCloseable {
         } while (!isWarm && System.nanoTime() - startNs < limitNs);
     }
 
-    private Map<String, Double> sample(Cluster cluster, Load load, String purpose) throws IOException {
-        ClusterProcess process = processes.get(cluster);
-        if (process == null) {
-            process = new ClusterProcess(cluster.build(), cluster.type(), target);
-            processes.put(cluster, process);
+    private Running start(Cluster cluster) throws IOException {
+        Running state = running.get(cluster);
+        if (state == null) {
+            ClusterProcess process = new ClusterProcess(cluster.build(), cluster.type(), target);
+            state = new Running(process, new ArrayList<>(), new HashSet<>());
+            running.put(cluster, state);
         }
-        Map<String, Double> metrics = process.sample(load, duration(load));
+        return state;
+    }
+
+    private void stop(Cluster cluster) {
+        Running state = running.remove(cluster);
+        if (state != null) {
+            state.process().close();
+        }
+    }
+
+    private Map<String, Double> sample(Cluster cluster, Load load, String purpose) throws IOException {
+        Map<String, Double> metrics = start(cluster).process().sample(load, duration(load));
         System.err.println(metrics.entrySet().stream()
                 .map(metric -> metric.getKey() + "=" + Result.number(metric.getValue()))
                 .sorted()
@@ -169,6 +258,6 @@ final class ClusterRounds implements AutoCloseable {
 
     @Override
     public void close() {
-        processes.values().forEach(ClusterProcess::close);
+        List.copyOf(running.keySet()).forEach(this::stop);
     }
 }

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import joptsimple.OptionException;
 import joptsimple.OptionParser;
 import joptsimple.OptionSet;
@@ -19,7 +20,7 @@ public final class Compare {
                jmh/compare --insert FILE
                jmh/compare --flag ...  runs Tidemark with --add-exports; must come first (default: --no-flag)
           --quick  take one sample of each figure instead of three to five
-          --brief  take two or three samples, and halve the warm-up of each load on a cluster
+          --brief  take two or three samples (three for the README's rows), and shorten the clusters' warm-ups
           --rows   run only the rows whose names start with one of the prefixes
           --release  also run each row on the build of an earlier commit or tag, and print the ratio to it
           --list   print the rows without running them
@@ -127,7 +128,10 @@ public final class Compare {
             throws IOException, InterruptedException {
         long startNs = System.nanoTime();
         Files.createDirectories(target.resolve("compare"));
-        try (ClusterRounds clusters = new ClusterRounds(effort, target, sources(rows, Source.Cluster.class))) {
+        Set<Source> inReadme = Set.copyOf(sources(
+                rows.stream().filter(row -> Rows.isInReadme(row.heading())).toList(), Source.class));
+        try (ClusterRounds clusters =
+                new ClusterRounds(effort, target, sources(rows, Source.Cluster.class), inReadme)) {
             for (List<Row> left = rows; !left.isEmpty(); ) {
                 String title = left.get(0).heading().section();
                 List<Row> section = left.stream()

@@ -19,6 +19,11 @@ enum Effort {
         this.roundsMax = roundsMax;
     }
 
+    /** Returns the least number of rounds for a row that the README repeats. */
+    int readmeRounds() {
+        return Math.min(roundsMax, FULL.roundsMin);
+    }
+
     boolean needsRound(int finished, long elapsedNs) {
         return finished < (elapsedNs < ENOUGH.toNanos() ? roundsMax : roundsMin);
     }

@@ -74,10 +74,11 @@ record Result(Row.Heading heading, List<Series> series) {
             return "failed";
         }
         Summary summary = summary();
+        int digits = Rows.isInReadme(heading) ? 2 : 3;
         String spread = series.get(0).samples().size() == 1
                 ? "one sample"
-                : number(summary.low()) + " to " + number(summary.high());
-        return number(summary.value()) + summaryUnit() + " (" + spread + ")";
+                : number(summary.low(), digits) + " to " + number(summary.high(), digits);
+        return number(summary.value(), digits) + summaryUnit() + " (" + spread + ")";
     }
 
     String targetText() {
@@ -100,10 +101,15 @@ record Result(Row.Heading heading, List<Series> series) {
 
     /** Rounds to three significant digits. */
     static String number(double value) {
+        return number(value, 3);
+    }
+
+    private static String number(double value, int digits) {
         if (!Double.isFinite(value)) {
             return Double.toString(value);
         }
-        BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(3)).stripTrailingZeros();
+        BigDecimal rounded =
+                BigDecimal.valueOf(value).round(new MathContext(digits)).stripTrailingZeros();
         return String.format(Locale.ROOT, "%,." + Math.max(0, rounded.scale()) + "f", rounded);
     }
 }

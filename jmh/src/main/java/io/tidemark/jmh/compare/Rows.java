@@ -22,6 +22,14 @@ final class Rows {
     private static final double RELEASE_RATIO_MIN = 0.9;
     private static final List<Integer> VALUE_BYTES = List.of(100, 1024);
 
+    /** The rows that the README repeats. They get at least three rounds, and their ratios have two digits. */
+    static final Set<String> IN_README = Set.of(
+            "produce-tcp-100",
+            "kafka-produce-100",
+            "fsynced-throughput",
+            "latency-jraft-p50",
+            "failover-zookeeper-first");
+
     private final List<Row> rows = new ArrayList<>();
     private String section = "";
 
@@ -30,9 +38,13 @@ final class Rows {
         sustained();
         throughput();
         consuming();
-        transactions();
         manyClients();
         recoveringCluster();
+        mutualTls();
+        // Only Tidemark runs this load, so an earlier place would cost its cluster a new start.
+        transactions();
+        quietPartitions();
+        kafkaTools();
         commitLatency();
         stateMachine();
         appends();
@@ -59,6 +71,11 @@ final class Rows {
                 .filter(row -> prefixes.isEmpty()
                         || prefixes.stream().anyMatch(row.heading().id()::startsWith))
                 .toList();
+    }
+
+    /** Returns whether the README repeats the row, or the one whose comparison with a release it is. */
+    static boolean isInReadme(Heading row) {
+        return IN_README.contains(row.id().split("@", 2)[0]);
     }
 
     /** Adds, after each row, one that compares Tidemark's figure with that of another build. */
@@ -113,12 +130,12 @@ final class Rows {
     private void fsyncedAppends() {
         section = "Fsynced appends";
         fsyncedAppends("durable-1-", "One thread", "FlushBenchmark.oneThread");
-        addLimit("durable-1-limit", "bare write and fsync", jmh("FlushBenchmark.oneThread", 3, 3, "system=bare"));
+        addLimit("durable-1-limit", "bare write and fsync", jmh("FlushBenchmark.oneThread", 10, 3, "system=bare"));
         fsyncedAppends("durable-8-", "Eight threads", "FlushBenchmark.eightThreads");
     }
 
     private void fsyncedAppends(String prefix, String title, String method) {
-        // With so few calls per second, the JIT compiles late. The peers are native code.
+        // With so few calls per second, the JIT compiles late.
         Figure own = score(TIDEMARK, jmh(method, 10, 3, "system=tidemark"));
         for (String peer : List.of("SQLite", "RocksDB")) {
             String system = peer.toLowerCase(Locale.ROOT);
@@ -129,7 +146,7 @@ final class Rows {
                     Kind.RATE,
                     1.0,
                     own,
-                    score(peer, jmh(method, 3, 3, "system=" + system)));
+                    score(peer, jmh(method, 10, 3, "system=" + system)));
         }
     }
 
@@ -236,14 +253,16 @@ final class Rows {
                 Kind.RATE,
                 2.5,
                 tcpPair(defaults, "rate"));
-        add(
-                "tls-1024",
-                "1 KiB, with mutual TLS",
-                "records/s",
-                Kind.RATE,
-                0.5,
-                cluster(TIDEMARK, ClusterType.TIDEMARK_TLS, burst(1024), "rate"),
-                cluster("plaintext", ClusterType.TIDEMARK_TCP, burst(1024), "rate"));
+    }
+
+    private void mutualTls() {
+        section = "Mutual TLS";
+        String title = "1 KiB, with mutual TLS";
+        Figure own = cluster(TIDEMARK, ClusterType.TIDEMARK_TLS, burst(1024), "rate");
+        Figure plaintext = cluster("plaintext", ClusterType.TIDEMARK_TCP, burst(1024), "rate");
+        Figure kafka = cluster("Kafka with TLS", ClusterType.KAFKA_TLS, burst(1024), "rate");
+        add("tls-1024", title, "records/s", Kind.RATE, 0.5, own, plaintext);
+        add("tls-1024-kafka", title, "records/s", Kind.RATE, 1.0, own, kafka);
         addLimit("tls-1024-limit", "bare cipher and copies", jmh("MachineBenchmark.encryptedCopies", 6, 3));
     }
 
@@ -261,6 +280,60 @@ final class Rows {
                 tcpPair(kafka, "rate"));
         Load single = new Load(Pace.END_TO_END, 100, 1, Option.NONE);
         add("end-to-end-p50", "From a send to the consumer, p50", "µs", Kind.TIME, null, tcpPair(single, "p50"));
+    }
+
+    private void quietPartitions() {
+        section = "Quiet partitions";
+        quiet("quiet-own", "", ClusterType.TIDEMARK_TCP);
+        quiet("quiet-kafka", ", with Kafka's clients", ClusterType.TIDEMARK_LISTENER);
+    }
+
+    private void quiet(String id, String clients, ClusterType type) {
+        Load load = new Load(Pace.QUIET, 100, 1000, Option.NONE);
+        add(
+                id + "-cpu",
+                "The brokers' CPU time" + clients,
+                "% of a core",
+                Kind.TIME,
+                1.0,
+                quietPair(type, load, "cpu"));
+        add(
+                id + "-p50",
+                "From a send to the consumer, p50" + clients,
+                "µs",
+                Kind.TIME,
+                null,
+                quietPair(type, load, "p50"));
+    }
+
+    /** For the loads that measure CPU time. */
+    private static Figure[] quietPair(ClusterType type, Load load, String metric) {
+        return new Figure[] {
+            cluster(TIDEMARK, type, load, metric), cluster("Kafka", ClusterType.KAFKA_QUIET, load, metric)
+        };
+    }
+
+    private void kafkaTools() {
+        section = "Kafka's own tools";
+        for (int bytes : VALUE_BYTES) {
+            tool("produce", "Producer", bytes);
+            tool("consume", "Consumer", bytes);
+        }
+    }
+
+    private void tool(String name, String client, int bytes) {
+        Load load = new Load(Pace.TOOLS, bytes, 3, Option.NONE);
+        ClusterType type = ClusterType.TIDEMARK_LISTENER;
+        String id = "tools-" + name + "-" + bytes;
+        String title = client + ", " + size(bytes);
+        add(id, title, "records/s", Kind.RATE, null, quietPair(type, load, name + "-rate"));
+        add(
+                id + "-cpu",
+                title + ", the brokers' CPU time",
+                "ns/B",
+                Kind.TIME,
+                1.0,
+                quietPair(type, load, name + "-cpu"));
     }
 
     private void manyClients() {
@@ -289,6 +362,21 @@ final class Rows {
                 null,
                 cluster(TIDEMARK, ClusterType.TIDEMARK_POSTGRESQL, first, ClusterRounds.FIRST_FAILOVER),
                 cluster("Kafka", ClusterType.KAFKA, failover, ClusterRounds.FIRST_FAILOVER));
+        creation("ZooKeeper", ClusterType.TIDEMARK_TCP, failover, failover);
+        creation("etcd", ClusterType.TIDEMARK_ETCD, failover, failover);
+        creation("PostgreSQL", ClusterType.TIDEMARK_POSTGRESQL, first, failover);
+    }
+
+    /** The clusters of the failovers create this topic anyway. */
+    private void creation(String store, ClusterType type, Load own, Load kafka) {
+        add(
+                "create-" + store.toLowerCase(Locale.ROOT),
+                "Creating 1,000 partitions, " + store,
+                "ms",
+                Kind.TIME,
+                null,
+                cluster(TIDEMARK, type, own, "create-ms"),
+                cluster("Kafka", ClusterType.KAFKA, kafka, "create-ms"));
     }
 
     private void failovers(String store, ClusterType type, Load load) {

@@ -55,6 +55,27 @@ class CompareTest {
     }
 
     @Test
+    void theRowsOfTheReadmeHaveThreeRoundsAndTwoDigits() {
+        assertEquals(
+                List.of(1, 3, 3),
+                Stream.of(Effort.QUICK, Effort.BRIEF, Effort.FULL)
+                        .map(Effort::readmeRounds)
+                        .toList());
+        List<Row> rows = Rows.select(List.of()).stream()
+                .filter(row -> Rows.isInReadme(row.heading()))
+                .toList();
+        assertEquals(Rows.IN_README.size(), rows.size());
+        for (Row row : Rows.against(new Build("v1", ""), rows)) {
+            assertTrue(
+                    row.figures().stream().allMatch(figure -> figure.source() instanceof Source.Cluster),
+                    "only the clusters' rounds know these rows");
+            assertEquals(
+                    "0.33 × (0.25 to 0.5)",
+                    result(row.heading().id(), Row.Kind.RATE, 1.0, 2.0, 3.0).summaryText());
+        }
+    }
+
+    @Test
     void theFirstFailoverHasItsOwnRow() {
         List<Row> rows = Rows.select(List.of("failover-etcd"));
         Source source = rows.get(0).figures().get(0).source();
@@ -189,9 +210,10 @@ class CompareTest {
         for (Row row : Rows.select(List.of())) {
             int begin = text.indexOf(Page.begin(row.heading().section()));
             assertTrue(begin >= 0, row.heading().section());
+            String table = text.substring(text.indexOf('\n', begin), text.indexOf(Page.END, begin));
+            // A new section is empty until it is measured.
             assertTrue(
-                    text.substring(begin, text.indexOf(Page.END, begin))
-                            .contains("| " + row.heading().title() + " |"),
+                    table.isBlank() || table.contains("| " + row.heading().title() + " |"),
                     row.heading().id());
         }
     }
