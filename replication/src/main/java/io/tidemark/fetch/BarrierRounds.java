@@ -120,7 +120,7 @@ public final class BarrierRounds {
                 entry.rounds.confirmed = Math.max(entry.rounds.confirmed, confirmed.round());
                 PartitionLeader leader = entry.leader();
                 if (leader != null && entry.leaderEpoch == leader.state().leaderEpoch()) {
-                    leader.onRoundConfirmed(session.broker);
+                    leader.onRoundConfirmed(session.broker, session.incarnation);
                 }
             }
         }

@@ -189,14 +189,12 @@ final class IsrTracker {
         return next;
     }
 
-    void onPreferredChecked(long incarnation, boolean wouldYield) {
-        int broker = stored.assignment().get(0);
-        if (preferred.broker() != broker || preferred.incarnation() < incarnation) {
+    /** Runs for each fetch of the preferred leader, so it allocates only for another process. */
+    void onPreferredChecked(int broker, long incarnation, boolean wouldYield) {
+        if (preferred.broker() != broker || preferred.incarnation() != incarnation) {
             preferred = new Replica(broker, incarnation);
         }
-        if (preferred.incarnation() == incarnation) {
-            wouldPreferredYield = wouldYield;
-        }
+        wouldPreferredYield = wouldYield;
     }
 
     /** Adds to a proposal whether an election of the preferred leader would be undone (R36), if that has changed. */

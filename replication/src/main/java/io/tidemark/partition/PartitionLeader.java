@@ -182,8 +182,8 @@ public final class PartitionLeader {
         }
     }
 
-    public void onRoundConfirmed(int broker) {
-        ReplicaProgress follower = tracker().progress(broker);
+    public void onRoundConfirmed(int broker, long incarnation) {
+        ReplicaProgress follower = progressOf(broker, incarnation);
         if (follower != null) {
             follower.onRoundConfirmed();
         }
@@ -200,12 +200,17 @@ public final class PartitionLeader {
     }
 
     private void onFollowerStorage(int broker, long incarnation, ReplicaStorage storage, long nowNs) {
-        IsrTracker tracker = tracker();
-        ReplicaProgress follower = tracker.progress(broker);
-        if (follower != null && !follower.isSuperseded(incarnation)) {
+        ReplicaProgress follower = progressOf(broker, incarnation);
+        if (follower != null) {
             follower.onStorage(storage);
-            decide(tracker, nowNs);
+            decide(tracker(), nowNs);
         }
+    }
+
+    /** Returns null if a report from this process must have no effect: it is no follower, or has a successor. */
+    private @Nullable ReplicaProgress progressOf(int broker, long incarnation) {
+        ReplicaProgress follower = tracker().progress(broker);
+        return follower == null || follower.isSuperseded(incarnation) ? null : follower;
     }
 
     /** Sets whether the local disk is full. While it is, the leader proposes a successor as soon as there is one. */
@@ -261,7 +266,10 @@ public final class PartitionLeader {
 
     /** Notes whether a process of the preferred leader would yield to this leader. The next decision stores that. */
     public void onPreferredChecked(long incarnation, boolean wouldYield) {
-        tracker().onPreferredChecked(incarnation, wouldYield);
+        int broker = state().assignment().get(0);
+        if (progressOf(broker, incarnation) != null) {
+            tracker().onPreferredChecked(broker, incarnation, wouldYield);
+        }
     }
 
     /** Starts or extends the {@link HandoverPause}, and names this member as the leader once it has caught up (R36). */

@@ -244,6 +244,37 @@ class PartitionLeaderTest {
         assertEquals(10, leader.highWatermark());
     }
 
+    // I-16: the first fetch of the preferred leader arrives after the registration of its successor.
+    @Test
+    void shouldIgnoreWhetherAnEarlierProcessOfThePreferredLeaderWouldYield() {
+        PartitionState state = state(List.of(A, C), List.of());
+        leader.begin(state.withReplicas(List.of(2, 1, 3), List.of(), A), 0, 10, 0, 0);
+        long before = Fingerprint.of(0, LAG, leader);
+
+        leader.onPreferredChecked(B.incarnation() - 1, true);
+        assertEquals(before, Fingerprint.of(0, LAG, leader));
+
+        leader.onPreferredChecked(B.incarnation(), true);
+        leader.onFollowerFetch(2, B.incarnation(), leader.state().leaderEpoch(), 10, 1);
+        assertEquals(B, out.last().yieldedBy());
+    }
+
+    // I-16: a late confirmation must not excuse the member that delays a read barrier now.
+    @Test
+    void shouldIgnoreARoundThatAnEarlierProcessConfirms() {
+        leader.begin(state(List.of(A, B, C), List.of()), 0, 10, 0, 0);
+        fetch(B, 10, 0);
+        fetch(C, 10, 0);
+        leader.onRoundOverdue(2, 0);
+        leader.onRoundOverdue(3, 0);
+
+        leader.onRoundConfirmed(2, B.incarnation() - 1);
+        leader.onRoundConfirmed(3, C.incarnation());
+        leader.tick(LAG + 1);
+
+        assertEquals(List.of(A, C), out.last().isr());
+    }
+
     // A restarted member commits nothing: its entry is void, and its newer incarnation proves the old one dead.
     @Test
     void shouldNotCountANewerIncarnationAsTheRecordedMember() {
