@@ -99,19 +99,14 @@ final class RestoreFaults implements FaultFamily {
     /** Decides the partitions that are still held although all brokers have returned. */
     static void consent(SimCluster cluster, Nemesis nemesis) {
         String reasons = cluster.store().entries().values().stream()
-                .filter(entry -> entry.valueText().contains("\"held\":") && !mayLackSamples(entry))
+                .filter(entry -> entry.valueText().contains("\"held\":"))
+                .filter(entry -> !CompactedSamples.explainHold(cluster, entry))
                 .map(Entry::valueText)
                 .collect(Collectors.joining());
         if (!reasons.isEmpty()) {
             requireReason(cluster, nemesis, reasons);
         }
         decide(cluster, Set.of());
-    }
-
-    /** Compaction can remove every batch that distinguishes a lagging replica from a second history (R39). */
-    private static boolean mayLackSamples(Entry state) {
-        return state.key().path().startsWith("/brokers/topics/" + CompactionWorkload.TOPIC + "/")
-                && SeenRecord.parse(state.valueText()).canSplit();
     }
 
     private static void requireReason(SimCluster cluster, Nemesis nemesis, String reason) {

@@ -134,6 +134,35 @@ final class RestoreScenarios {
         demand("C-10", topic.hasStray(), "a stray log of " + topic);
     }
 
+    /** Compaction removes the epoch's first batch, but both logs still have later ones that they sample. */
+    @Setup(brokers = 2, replicationFactor = 2, minIsr = 1)
+    void shouldNeedNoConsentIfASampleConfirmsACompactedReplica(Scenario scenario) {
+        CompactionWorkload map = new CompactionWorkload(scenario.cluster);
+        IntStream.of(0, 1, 2, 3, 4, 5).forEach(map::put);
+        restoreWithLaggingReplica(
+                scenario, scenario.cluster.broker(map.state().assignment().get(1)), () -> {
+                    map.put(0);
+                    map.await("the compaction", () -> map.count(map.leader(), 0) == 1);
+                });
+        scenario.end();
+        demand("C-10", map.state().lossEpoch() < 0, "no loss is declared");
+    }
+
+    /** The broker misses some writes, and is outside every ISR of the backup. It returns for the repair. */
+    static void restoreWithLaggingReplica(Scenario scenario, SimBroker lagging, Runnable writes) {
+        AdminModel admin = scenario.cluster.oracle().admin();
+        // Its checkpoint must show that its records are committed. Otherwise they would be a reason to ask anyway.
+        scenario.runFor(6 * SECOND_NS);
+        scenario.kill(lagging);
+        scenario.await(
+                "the smaller ISRs", () -> admin.living().stream().allMatch(state -> state.entryOf(lagging.id) < 0));
+        writes.run();
+        restoreRunningCluster(scenario, backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1")));
+        awaitReason(scenario, scenario.leader(), "brokers [" + lagging.id + "]");
+        scenario.start(lagging);
+        awaitRepair(scenario);
+    }
+
     static void restoreWithNewDisk(Scenario scenario) {
         StoreBackup backup = backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1"));
         SimBroker replaced = scenario.replica(0, scenario.leader());

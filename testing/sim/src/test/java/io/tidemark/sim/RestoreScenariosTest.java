@@ -4,18 +4,24 @@ import static io.tidemark.sim.RestoreScenarios.awaitRepair;
 import static io.tidemark.sim.RestoreScenarios.backUpBefore;
 import static io.tidemark.sim.RestoreScenarios.restoreRunningCluster;
 import static io.tidemark.sim.RestoreScenarios.restoreStoppedCluster;
+import static io.tidemark.sim.RestoreScenarios.restoreWithLaggingReplica;
 import static io.tidemark.sim.RestoreScenarios.restoreWithNewDisk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.partition.StoreRollback;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -131,6 +137,45 @@ final class RestoreScenariosTest {
 
         scenario.restart(absent);
         assertFalse(repairs.mayRepeatEpochs());
+    }
+
+    // The limit of R39 applies to any compacted topic. A later value replaces all that the lagging replica has.
+    @Test
+    @Tag("slow")
+    @Setup(brokers = 2, replicationFactor = 2, minIsr = 1)
+    void shouldAskIfCompactionLeavesNoSampleOfALaggingReplica(Scenario scenario) {
+        AdminModel admin = scenario.cluster.oracle().admin();
+        scenario.cluster.createTopic(NewTopic.builder("latest")
+                .partitions(1)
+                .setting("cleanup.policy", "compact")
+                .setting("segment.ms", "1000")
+                .setting("min.cleanable.dirty.ratio", "0"));
+        Producer producer = scenario.client
+                .client()
+                .producer(ProducerConfig.builder().blockTimeout(Duration.ZERO).build());
+        scenario.client.client().follow("latest");
+        scenario.await("the metadata", () -> scenario.client.client().partitions("latest") != null);
+        Runnable put = () -> {
+            CompletableFuture<Boolean> stored = new CompletableFuture<>();
+            producer.send("latest", 0, new byte[1], new byte[1], (at, failure) -> stored.complete(failure == null));
+            scenario.await("the acknowledgement", () -> stored.getNow(false));
+        };
+        put.run();
+        SimBroker leader =
+                scenario.cluster.broker(admin.stateOf("latest", 0).leader().broker());
+        restoreWithLaggingReplica(scenario, scenario.replica(0, leader), () -> {
+            put.run();
+            scenario.await(
+                    "the compaction",
+                    () -> leader.batchesOf("latest-0").stream()
+                            .noneMatch(
+                                    batch -> batch.base() == 0 && !batch.ids().isEmpty()));
+        });
+        assertTrue(admin.stateOf("latest", 0).isHeld());
+
+        scenario.end();
+
+        assertEquals(0, admin.stateOf("latest", 0).lossFrom());
     }
 
     /** Broker 1 writes the result. */
