@@ -190,6 +190,11 @@ final class Backlog {
         return records.isEmpty();
     }
 
+    /** Returns whether only something from the consumer can give the partition work. Valid after {@link #limit}. */
+    boolean isQuiet() {
+        return turn == null && records.isEmpty() && retry == null && search != null && !hasSkipped && !isPaused;
+    }
+
     boolean isBackingOff(long nowNs) {
         return waitNs(nowNs) > 0;
     }

@@ -10,11 +10,13 @@ import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -60,6 +62,16 @@ final class Backlogs implements RecordHandler {
 
     /** Any thread may read it. */
     private volatile List<Backlog> assigned = List.of();
+
+    /** The place of each backlog in {@link #assigned}. */
+    private final Map<Backlog, Integer> places = new HashMap<>();
+
+    // A step looks only at these two, so that quiet partitions cost it nothing.
+    /** The assigned backlogs that are not {@link Backlog#isQuiet quiet}, by their place. */
+    private final NavigableMap<Integer, Backlog> active = new TreeMap<>();
+
+    /** Includes all known backlogs that have a turn. */
+    private final Set<Backlog> withTurn = new LinkedHashSet<>();
 
     /** The partitions of the retry topic in the last assignment. */
     private List<Backlog> delays = List.of();
@@ -131,14 +143,19 @@ final class Backlogs implements RecordHandler {
                 .map(name -> known.computeIfAbsent(name, key -> new Backlog(name, context)))
                 .toList();
         assigned.forEach(Backlog::onAssigned);
+        places.clear();
+        active.clear();
+        for (Backlog backlog : assigned) {
+            places.put(backlog, active.size());
+            active.put(active.size(), backlog);
+        }
         delays = assigned.stream().filter(Backlog::holdsCopies).toList();
-        final Set<Backlog> kept = new HashSet<>(assigned);
-        known.values().removeIf(backlog -> backlog.turn() == null && !kept.contains(backlog));
+        known.values().removeIf(backlog -> backlog.turn() == null && !places.containsKey(backlog));
     }
 
     /** Reads the marks of new partitions. One that has a position has no open transaction for which this would wait. */
     void readCommitted(long nowNs) {
-        if (settings.deadLetters() == null || assigned.stream().noneMatch(Backlog::needsCommitted)) {
+        if (settings.deadLetters() == null || active.values().stream().noneMatch(Backlog::needsCommitted)) {
             return;
         }
         final Consumer owner = Objects.requireNonNull(consumer);
@@ -165,13 +182,21 @@ final class Backlogs implements RecordHandler {
             backlog.clear();
         }
         assigned = List.of();
+        places.clear();
+        active.clear();
         last = null;
         usedBytes = 0;
         return interrupted;
     }
 
+    /** Returns a backlog for the caller to change, so the next step looks at it. */
     Backlog get(TopicPartition partition) {
-        return Objects.requireNonNull(known.get(partition));
+        final Backlog backlog = Objects.requireNonNull(known.get(partition));
+        final Integer place = places.get(backlog);
+        if (place != null) {
+            active.put(place, backlog);
+        }
+        return backlog;
     }
 
     @Override
@@ -213,8 +238,9 @@ final class Backlogs implements RecordHandler {
      * @throws Outputs.UnknownOutcomeException if only the group's offsets can tell where a partition continues
      */
     void endTurns(long nowNs) {
+        withTurn.removeIf(backlog -> backlog.turn() == null);
         int overdue = 0;
-        for (Backlog backlog : known.values()) {
+        for (Backlog backlog : withTurn) {
             final Turn turn = backlog.turn();
             if (turn != null && turn.hasEnded()) {
                 backlog.endTurn(turn, report, nowNs);
@@ -251,7 +277,7 @@ final class Backlogs implements RecordHandler {
 
     private int freeWorkers() {
         int free = context.handling().isPaused().get() ? 0 : threadsMax();
-        for (Backlog backlog : known.values()) {
+        for (Backlog backlog : withTurn) {
             final Turn turn = backlog.turn();
             free -= turn != null && turn.needsWorker() ? 1 : 0;
         }
@@ -263,7 +289,7 @@ final class Backlogs implements RecordHandler {
         final int free = freeWorkers();
         boolean isIsolating = !isolatedCommit.isDone();
         boolean hasSuspect = false;
-        for (Backlog backlog : assigned) {
+        for (Backlog backlog : active.values()) {
             final Turn turn = backlog.turn();
             isIsolating |= turn != null && turn.isIsolated() && !turn.isOverdue(nowNs);
             hasSuspect |= free > 0 && backlog.isSuspect() && backlog.isReady(nowNs);
@@ -286,18 +312,17 @@ final class Backlogs implements RecordHandler {
     /** Gives workers to the ready partitions in rotation. */
     private void start(int workers, boolean isIsolated, long nowNs) {
         int free = workers;
-        final List<Backlog> all = assigned;
-        final int first = next;
         GroupPositions positions = null;
-        for (int i = 0; i < all.size() && free > 0; i++) {
-            final int index = (first + i) % all.size();
-            final Backlog backlog = all.get(index);
+        for (int left = active.size(), place = next - 1; left > 0 && free > 0; left--) {
+            place = Objects.requireNonNullElse(active.higherKey(place), active.firstKey());
+            final Backlog backlog = Objects.requireNonNull(active.get(place));
             if (mayStart(backlog, nowNs) && backlog.isSuspect() == isIsolated) {
                 if (positions == null && settings.isTransactional()) {
                     positions = Objects.requireNonNull(consumer).groupPositions();
                 }
+                withTurn.add(backlog);
                 submit(backlog.name(), backlog.beginTurn(positions, nowNs));
-                next = index + 1;
+                next = place + 1;
                 free--;
             }
         }
@@ -307,7 +332,10 @@ final class Backlogs implements RecordHandler {
     private boolean mayStart(Backlog backlog, long nowNs) {
         final boolean isReady = backlog.isReady(nowNs);
         if (isReady && backlog.owesTime() && !backlog.isSuspect()) {
-            return assigned.stream().filter(other -> other.hasNewWork(nowNs)).count() < freeWorkers();
+            return active.values().stream()
+                            .filter(other -> other.hasNewWork(nowNs))
+                            .count()
+                    < freeWorkers();
         }
         return isReady;
     }
@@ -327,10 +355,10 @@ final class Backlogs implements RecordHandler {
 
     /** Pauses and resumes partitions for the next poll. Returns how long that poll may wait. */
     long limit(long bytesMax, long nowNs) {
-        final List<Backlog> all = assigned;
+        final Collection<Backlog> all = active.values();
         shareBytes = bytesMax;
         // Each worker can have a full backlog, and there is still room for the records of other partitions.
-        final int parts = Math.min(all.size(), threadsMax()) + 1;
+        final int parts = Math.min(assigned.size(), threadsMax()) + 1;
         partitionBytes = Math.max(PARTITION_BYTES_MIN, Math.min(PARTITION_BYTES_MAX, shareBytes / parts));
         final boolean evicts = usedBytes >= shareBytes;
         long waitNs = Deadlines.FOREVER_NS;
@@ -356,6 +384,8 @@ final class Backlogs implements RecordHandler {
         for (Backlog backlog : all) {
             backlog.limit(Objects.requireNonNull(consumer), limitBytes, nowNs);
         }
+        all.removeIf(Backlog::isQuiet);
+        last = null;
         report.usedBytes(usedBytes);
         return waitNs;
     }
@@ -373,12 +403,14 @@ final class Backlogs implements RecordHandler {
 
     /** Returns whether a turn has ended, or a free worker has work, so that the dispatcher must not wait. */
     boolean needsStep(long nowNs) {
-        boolean hasReady = false;
-        for (Backlog backlog : known.values()) {
+        for (Backlog backlog : withTurn) {
             final Turn turn = backlog.turn();
             if (turn != null && turn.hasEnded()) {
                 return true;
             }
+        }
+        boolean hasReady = false;
+        for (Backlog backlog : active.values()) {
             hasReady |= mayStart(backlog, nowNs);
         }
         return hasReady && !isolation.isHeld() && freeWorkers() > 0;
