@@ -111,7 +111,7 @@ class LaneLimitsTest {
     @Test
     void shouldServeAProducerOnAConnectionWithMoreParkedReadsThanItMayHaveRequests() {
         LaneClient client = connect();
-        for (int i = 0; i < 3 * PENDING_PER_CONNECTION; i++) {
+        for (int i = 0; i < PENDING_PER_CONNECTION + 2; i++) {
             client.consume(pid, 0, 10_000);
         }
         cluster.run();

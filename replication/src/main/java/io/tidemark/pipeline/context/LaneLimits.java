@@ -18,7 +18,7 @@ public record LaneLimits(
     public static final int PENDING_PER_CONNECTION_MAX = 8 * 1024;
 
     /** So many parked reads count as one pending request, because a Kafka consumer has one for each partition. */
-    public static final int READS_PER_REQUEST = 4;
+    public static final int READS_PER_REQUEST = 2;
 
     public static final int PENDING_MAX = 64 * 1024;
 

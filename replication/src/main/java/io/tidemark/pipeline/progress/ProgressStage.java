@@ -97,7 +97,7 @@ public final class ProgressStage {
             case FETCH -> onFetch(event);
             case CONSUME -> onConsume(event);
             case OFFSETS -> onOffsets(event);
-            case DELETE_RECORDS -> RecordDeletion.onRequest(event, fetches, context.lease());
+            case DELETE_RECORDS -> RecordDeletion.onRequest(event, fetches, consumes, context.lease());
             case REPLICA_DATA, REPLICA_OFFSETS -> onReplicaData(event);
             case REPLICA_DIVERGED, REPLICA_RESTART -> onTruncationBegun(event);
             case APPLY_STATE -> onState(event);

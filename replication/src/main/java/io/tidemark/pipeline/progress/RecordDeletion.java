@@ -1,5 +1,6 @@
 package io.tidemark.pipeline.progress;
 
+import io.tidemark.fetch.ConsumeService;
 import io.tidemark.fetch.FetchService;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.pipeline.context.LeaseRule;
@@ -16,7 +17,7 @@ final class RecordDeletion {
 
     private RecordDeletion() {}
 
-    static void onRequest(ReplicationEvent event, FetchService fetches, LeaseRule lease) {
+    static void onRequest(ReplicationEvent event, FetchService fetches, ConsumeService consumes, LeaseRule lease) {
         LanePartition partition = event.partition();
         if (partition == null) {
             event.fail(ErrorCode.UNKNOWN_TOPIC, null);
@@ -24,6 +25,8 @@ final class RecordDeletion {
         }
         // Read first, so that followers are told of any log start that the client sees.
         event.offsetsResult.startsAt(partition.served.partitionStartOffset());
+        // The client asks until the start has moved, and a committed read may be parked below it.
+        consumes.onHighWatermark(partition.served);
         long requested = event.offsets.deleteBefore();
         if (event.hasFailed() || requested == 0) {
             return;

@@ -74,7 +74,7 @@ public final class FakeCluster implements AutoCloseable {
     private record LateReply(long atNs, Runnable send) {}
 
     /** A read that waits until {@link #endParkedReads}. */
-    record ParkedRead(int waitMs, Runnable reply) {}
+    record ParkedRead(int broker, int waitMs, Runnable reply) {}
 
     private static final long LATE_NS = 30_000_000L;
 
@@ -500,7 +500,7 @@ public final class FakeCluster implements AutoCloseable {
                 final byte[] reply = new byte[writer.length()];
                 writer.buffer().getBytes(0, reply);
                 parkedReads.add(new ParkedRead(
-                        request.maxWaitMs(), () -> connection.send(Buffers.wrap(reply), 0, reply.length)));
+                        broker, request.maxWaitMs(), () -> connection.send(Buffers.wrap(reply), 0, reply.length)));
                 return;
             }
             connection.send(writer.buffer(), 0, writer.length(), payload, 0, length);

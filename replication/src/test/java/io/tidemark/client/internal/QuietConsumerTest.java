@@ -98,6 +98,28 @@ class QuietConsumerTest {
         awaitReads(6000);
     }
 
+    // A leader that has not heard of its successor keeps replying, so no read becomes overdue.
+    @Test
+    void shouldMoveLongReadsAsSoonAsTheMetadataNamesAnotherLeader() {
+        becomeQuiet(4000);
+        HostPort first = HostPort.parse(cluster.address(1)).get(0);
+        partitions.stream().filter(each -> each.leader == 1).forEach(each -> cluster.moveLeader(each, 2));
+        long longReads = cluster.on(() -> cluster.parkedReads.stream()
+                .filter(read -> read.broker() == 1 && read.waitMs() > 500)
+                .count());
+
+        ClientAgent agent = ((TidemarkClient) client).agent();
+        agent.execute(() -> agent.started().join().metadata().refresh());
+        advance(300);
+        Await.until(
+                () -> "new metadata", () -> ask(context -> context.metadata().isLedElsewhere("t", 0, first)));
+        advance(100);
+        advance(100);
+
+        assertTrue(longReads > 1000, "longReads=" + longReads);
+        awaitReads(4000 + (int) longReads);
+    }
+
     /** Returns once the client's thread has run a whole cycle at the new time. */
     private void advance(int millis) {
         clock.advance(Duration.ofMillis(millis));

@@ -120,6 +120,7 @@ final class PendingFetch {
             partition = reply.add(reply.partFor(woken.topic()), woken.request());
             if (partition != null) {
                 partition.replyFrom(offsets);
+                window = Math.min(window, Math.max(1, maxBytes / Math.max(1, partition.remainingBytes())));
             }
             isDue = reply.hasError();
         }

@@ -82,7 +82,7 @@ final class AwaitedReplies {
 
     /**
      * Returns whether any request is overdue. Removes those that now belong to another broker, if they are overdue or
-     * only use their extra wait, and passes them to {@code onMoved}.
+     * have an extra wait, and passes them to {@code onMoved}.
      */
     boolean checkOverdue(HostPort address, MetadataSnapshot view, long nowNs, Consumer<ReplyHandler> onMoved) {
         boolean isOverdue = false;
@@ -92,12 +92,10 @@ final class AwaitedReplies {
                 final Request request = all.next();
                 final ReplyHandler handler = request.handler;
                 nextNs = earlier(nextNs, request.checkAtNs());
-                if (Deadlines.passed(nowNs, request.overdueAtNs)) {
-                    isOverdue = true;
-                    isSilent |= handler.expectedWaitNs() == 0;
-                }
-                if (Deadlines.passed(nowNs, request.overdueAtNs - handler.extraWaitNs())
-                        && handler.hasMovedFrom(address)) {
+                final boolean isLate = Deadlines.passed(nowNs, request.overdueAtNs);
+                isOverdue |= isLate;
+                isSilent |= isLate && handler.expectedWaitNs() == 0;
+                if ((isLate || handler.extraWaitNs() > 0) && handler.hasMovedFrom(address)) {
                     all.remove();
                     onMoved.accept(handler);
                 }

@@ -20,7 +20,7 @@ public interface ReplyHandler {
         return 0;
     }
 
-    /** Returns whether the metadata now directs the request to another broker. Asked after the expected wait. */
+    /** Returns whether the metadata now directs an overdue request, or one with an extra wait, to another broker. */
     default boolean hasMovedFrom(HostPort address) {
         return false;
     }

@@ -441,7 +441,7 @@ final class Fetcher {
         } else if (fetch.epochs.lacksLast() && offset == endOffset) {
             startAtEnd(partition, offset);
         } else {
-            fetch.quiet.wasEmpty = request.reservation == null;
+            fetch.quiet.wasEmpty = request.reservation == null && endOffset >= 0;
             fetch.advance(offset);
         }
     }
