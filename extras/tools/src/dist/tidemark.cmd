@@ -26,13 +26,16 @@ set "TIDEMARK_FLAGS=--enable-native-access=ALL-UNNAMED"
 if not "%ERRORLEVEL%"=="0" goto noJava
 
 :run
-rem The compiler's options are for a JVM that knows them. Those of TIDEMARK_OPTS come later, and so win.
+rem The compiler's options are for a JVM that knows them, and for a user who has set none of that kind.
 set TIDEMARK_COMPILER="@%~dp0compiler.options"
 "%TIDEMARK_JAVA%" %TIDEMARK_COMPILER% -version <nul >nul 2>nul
 if not "%ERRORLEVEL%"=="0" set "TIDEMARK_COMPILER="
-rem The JVM reads these two before the command line, which would override them.
-if defined JDK_JAVA_OPTIONS set "TIDEMARK_COMPILER="
-if defined JAVA_TOOL_OPTIONS set "TIDEMARK_COMPILER="
+setlocal EnableDelayedExpansion
+set "TIDEMARK_OWN=- !TIDEMARK_OPTS! !JDK_JAVA_OPTIONS! !JAVA_TOOL_OPTIONS!"
+set "TIDEMARK_REST=!TIDEMARK_OWN:Tier=!"
+set "TIDEMARK_REST=!TIDEMARK_REST:CompileThreshold=!"
+set "TIDEMARK_REST=!TIDEMARK_REST:CompilationMode=!"
+if "!TIDEMARK_OWN!"=="!TIDEMARK_REST!" (endlocal) else (endlocal & set "TIDEMARK_COMPILER=")
 "%TIDEMARK_JAVA%" --add-exports java.base/jdk.internal.misc=ALL-UNNAMED %TIDEMARK_FLAGS% %TIDEMARK_COMPILER% %TIDEMARK_OPTS% -cp "%TIDEMARK_LIB%\*" io.tidemark.tools.Tidemark %*
 exit /b %ERRORLEVEL%
 

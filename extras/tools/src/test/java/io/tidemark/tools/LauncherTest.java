@@ -24,7 +24,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The launcher script, in a project of empty files, with a Java and a Maven that only tell how they were called. */
 class LauncherTest {
     private static final List<String> TOOLS = List.of(
-            "bash", "dirname", "readlink", "find", "mkdir", "mktemp", "touch", "rm", "flock", "cat", "env", "uname");
+            "bash",
+            "dirname",
+            "readlink",
+            "find",
+            "mkdir",
+            "mktemp",
+            "touch",
+            "rm",
+            "flock",
+            "cat",
+            "cksum",
+            "env",
+            "uname");
     private static final List<String> MODULES = List.of(
             "log-storage",
             "coordination-api",
@@ -266,6 +278,7 @@ class LauncherTest {
         for (String file : List.of("lib/tidemark-tools-1.jar", "lib/Z.jar", "lib/a.jar", "classes.jsa", "bin/other")) {
             source(file);
         }
+        Files.writeString(project.resolve("classes.jsa.sum"), "4294967295 0\n");
         Path script = project.resolve("bin/tidemark");
         Files.copy(launcher().resolveSibling("extras/tools/src/dist/tidemark"), script);
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -301,12 +314,25 @@ class LauncherTest {
     }
 
     @Test
-    void shouldListTheJarsOfTheDistributionInAFixedOrder() throws Exception {
-        String output = launch(withArchive(true), Map.of()).output();
+    void shouldSilentlyLeaveOutAnArchiveThatIsDamagedOrHasNoChecksum() throws Exception {
+        Path script = withArchive(true);
+        Files.writeString(project.resolve("classes.jsa"), "damaged");
+        String damaged = launch(script, Map.of()).output();
+        assertTrue(damaged.startsWith("java: ") && !damaged.contains("classes.jsa"), damaged);
 
-        assertTrue(
-                output.replace(project.toRealPath() + "/lib/", "").contains(" -cp Z.jar:a.jar:tidemark-tools-1.jar "),
-                output);
+        Files.delete(project.resolve("classes.jsa.sum"));
+        assertEquals(damaged, launch(script, Map.of()).output());
+    }
+
+    @Test
+    void shouldListTheJarsOfTheDistributionInAFixedOrder() throws Exception {
+        Path script = withArchive(true);
+        script("java", "echo 'version \"17' $CLASSPATH");
+
+        String output = launch(script, Map.of("CLASSPATH", "other.jar")).output();
+
+        assertEquals(
+                "version \"17 Z.jar:a.jar:tidemark-tools-1.jar\n", output.replace(project.toRealPath() + "/lib/", ""));
     }
 
     // An old Java is no Java; without a package manager it says what to install.

@@ -430,7 +430,7 @@ final class PackagingIT {
     /** Recording the archive runs the demo. */
     @Test
     @Tag("long")
-    void shouldUseAClassArchiveAndIgnoreAStaleOrDamagedOneSilently() throws Exception {
+    void shouldUseAClassArchiveAndIgnoreAStaleOneSilently() throws Exception {
         Path home = cli.toRealPath().getParent().getParent();
         List<String> version = List.of(cli.toString(), "--version");
         List<String> loads = List.of("env", "TIDEMARK_OPTS=-Xlog:class+load", cli.toString(), "--version");
@@ -443,10 +443,6 @@ final class PackagingIT {
 
         run(List.of("sh", "-c", "touch \"$0\"/lib/*.jar", home.toString()));
         assertFalse(run(loads).contains(archived));
-        assertEquals(expected, run(version));
-
-        Files.delete(home.resolve("classes.jsa"));
-        Files.writeString(home.resolve("classes.jsa"), "damaged");
         assertEquals(expected, run(version));
     }
 
