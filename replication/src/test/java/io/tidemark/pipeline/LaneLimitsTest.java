@@ -23,7 +23,7 @@ class LaneLimitsTest {
     private static final int ALL = AcksCode.ALL;
     private static final int PENDING_PER_CONNECTION = 8;
     private static final int PENDING = 20;
-    private static final int PARKED = 30;
+    private static final int PARKED = 12;
 
     @TempDir
     Path directory;
