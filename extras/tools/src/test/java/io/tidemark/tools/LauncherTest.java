@@ -80,11 +80,11 @@ class LauncherTest {
             source(module + "/src/main/Some.java");
         }
         source("pom.xml");
-        script(
-                "java",
-                "[[ $1 == @* && $2 == -version && -n $OTHER_JVM ]] && { echo 'Unrecognized VM option'; exit 1; }\n"
-                        + "[[ $1 == -version || $2 == -version ]] && { echo 'openjdk version \"17.0.15\"'; exit 0; }\n"
-                        + "printf 'java:'; printf ' %s' \"$@\"; echo; exit ${JAVA_EXIT:-0}");
+        script("java", """
+                [[ $1 == @* && $2 == -version && -n $OTHER_JVM ]] && { echo 'Unrecognized VM option'; exit 1; }
+                [[ $1 == -version || $2 == -version ]] && { echo 'openjdk version "17.0.15"'; exit 0; }
+                printf 'java:'; printf ' %s' "$@"; echo; exit ${JAVA_EXIT:-0}
+                """);
         script("javac", "exit 0");
         script(
                 "mvn",

@@ -35,6 +35,7 @@ final class FetchSession {
     /** A version has either the name or the id. */
     record Topic(String name, Uuid id) {}
 
+    /** A partition of the session: what the client last asked for, and what it was last told. */
     static final class Cached {
         private final Topic topic;
         private @Nullable PartitionId quietId;

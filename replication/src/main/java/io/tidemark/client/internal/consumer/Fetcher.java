@@ -9,7 +9,6 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.BrokerConnection;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.ClientTask;
-import io.tidemark.client.internal.agent.EpochSearch;
 import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.agent.LeaderRoute;
 import io.tidemark.client.internal.agent.OffsetsCall;
@@ -30,11 +29,9 @@ import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -76,7 +73,7 @@ final class Fetcher {
     private final MessageReader reader = new MessageReader();
     private final RecordBatch batch = new RecordBatch();
     private final QuietPartitions quiet = new QuietPartitions();
-    private final List<EndSearch> searches = new ArrayList<>();
+    private final EndSearches searches;
     private volatile List<AssignedPartition> partitions = List.of();
     private long nowNs;
     private long detachAtNs;
@@ -97,6 +94,7 @@ final class Fetcher {
         this.share = new PrefetchShare(prefetch, chunks);
         this.decoders = new BatchDecoder.Slot(share.budget());
         this.reservations = new ReadReservations(share);
+        this.searches = new EndSearches(context, chunks, quiet);
         this.detachAtNs = context.clock().nanoTime();
         this.warnings = new FetchWarnings(config, context);
         this.reportRejectionAtNs = detachAtNs;
@@ -156,11 +154,7 @@ final class Fetcher {
             warnings.warnIfStalled(partitions, maxWaitNs, now);
         }
         reservations.expire(now);
-        for (int i = searches.size() - 1; i >= 0; i--) {
-            if (finish(searches.get(i))) {
-                searches.remove(i);
-            }
-        }
+        searches.tick(now);
         final List<AssignedPartition> all = partitions;
         final int first = turn < all.size() ? turn : 0;
         isBlocked = false;
@@ -347,44 +341,8 @@ final class Fetcher {
 
     /** Resolves a placeholder. {@code epoch} is the leader epoch of the record before the offset, or -1. */
     void startAt(AssignedPartition partition, long offset, int epoch) {
-        if (offset > 0) {
-            partition.fetch.epochs.add(epoch, offset - 1);
-        }
-        partition.fetch.epochs.lacksLast(epoch < 0 && offset > 0);
-        partition.fetch.resolve(offset);
+        partition.fetch.startAt(offset, epoch);
         chunks.signal();
-    }
-
-    /** Starts at an offset where no record can be read yet, so that only a lookup can provide an epoch. */
-    private void startAtEnd(AssignedPartition partition, long offset) {
-        final int generation = partition.fetch.generation();
-        final CompletableFuture<Integer> search = EpochSearch.epochBefore(context, partition.name(), offset);
-        searches.add(new EndSearch(
-                partition, generation, offset, search, Deadlines.after(nowNs, 2 * EpochSearch.TIMEOUT_NS)));
-        partition.fetch.onBegun();
-    }
-
-    private record EndSearch(
-            AssignedPartition partition, int generation, long offset, CompletableFuture<Integer> epoch, long dueNs) {}
-
-    /** A stage of a future that completes while the heap is full can be lost, so the search also has a deadline. */
-    private boolean finish(EndSearch search) {
-        if (!search.epoch.isDone() && !Deadlines.passed(nowNs, search.dueNs)) {
-            return false;
-        }
-        final AssignedPartition partition = search.partition;
-        if (partition.fetch.generation() == search.generation) {
-            partition.fetch.epochs.clear();
-            final int epoch = search.epoch.isCompletedExceptionally()
-                    ? FetchedEpochs.NO_EPOCH
-                    : search.epoch.getNow(FetchedEpochs.NO_EPOCH);
-            startAt(partition, search.offset, epoch);
-            partition.fetch.epochs.lacksLast(false);
-            partition.fetch.hasBacklog = false;
-        }
-        quiet.visit(partition);
-        partition.fetch.onEnded(search.generation);
-        return true;
     }
 
     private boolean readsCommitted() {
@@ -396,7 +354,7 @@ final class Fetcher {
                 reader.offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.NONE && partition.fetch.offset() == AssignedPartition.END) {
-            startAtEnd(partition, readsCommitted() ? OffsetsCall.stableEndOf(reply) : reply.endOffset());
+            searches.start(partition, readsCommitted() ? OffsetsCall.stableEndOf(reply) : reply.endOffset(), nowNs);
         } else if (code == ErrorCode.NONE) {
             startAt(partition, reply.logStartOffset(), FetchedEpochs.NO_EPOCH);
         } else if (code == ErrorCode.AUTHORIZATION_FAILED) {
@@ -439,7 +397,7 @@ final class Fetcher {
         } else if (fetch.hasBacklog) {
             take(partition, frame, request, endOffset, AbortedRanges.decode(reply));
         } else if (fetch.epochs.lacksLast() && offset == endOffset) {
-            startAtEnd(partition, offset);
+            searches.start(partition, offset, nowNs);
         } else {
             fetch.quiet.wasEmpty = request.reservation == null && endOffset >= 0;
             fetch.advance(offset);

@@ -191,6 +191,15 @@ final class PartitionFetch {
         dueAtNs = 0;
     }
 
+    /** Resolves a placeholder. {@code epoch} is the leader epoch of the record before the offset, or -1. */
+    void startAt(long to, int epoch) {
+        if (to > 0) {
+            epochs.add(epoch, to - 1);
+        }
+        epochs.lacksLast(epoch < 0 && to > 0);
+        resolve(to);
+    }
+
     /** Publishes a resolved start offset to the consumer thread. */
     void resolve(long to) {
         advance(to);
