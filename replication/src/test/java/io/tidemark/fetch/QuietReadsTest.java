@@ -14,6 +14,7 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.Replica;
 import io.tidemark.transport.Connection;
+import io.tidemark.watchdog.TestSeed;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import java.lang.reflect.Proxy;
@@ -128,7 +129,7 @@ class QuietReadsTest {
 
     @Test
     void shouldEndWaitsOfAnyLengthInTime() {
-        long seed = new Random().nextLong();
+        long seed = TestSeed.get();
         System.out.println("seed=" + seed);
         Random random = new Random(seed);
         for (int i = 0; i < 5 * PARTITIONS; i++) {
