@@ -41,6 +41,7 @@
       <directory>../..</directory>
       <outputDirectory/>
       <includes>
+        <include>CHANGELOG-EARLIER.md</include>
         <include>CHANGELOG.md</include>
         <include>CONTRIBUTING.md</include>
         <include>LICENSE</include>

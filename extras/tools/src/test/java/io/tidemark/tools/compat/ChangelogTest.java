@@ -112,7 +112,7 @@ final class ChangelogTest {
 
     /** Returns the text of each release, the newest first. */
     private static List<String> sections() throws IOException {
-        return find("(?ms)^## (.*?)(?=^## |\\z)", read("CHANGELOG.md") + read("docs/earlier-releases.md"));
+        return find("(?ms)^## (.*?)(?=^## |\\z)", read("CHANGELOG.md") + read("CHANGELOG-EARLIER.md"));
     }
 
     private static String read(String name) throws IOException {
