@@ -41,20 +41,20 @@ jobs:
           apt-get -qq update
           apt-get -qq -y install ca-certificates e2fsprogs git procps
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # --long builds the previous release from its commit.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v6
         with:
           distribution: temurin
           java-version: ${{ matrix.jdk }}
-      - name: Install micromamba, with which ./verify installs the S3 server
-        uses: mamba-org/setup-micromamba@v2
+      - name: Install micromamba, with which ./verify installs the S3 servers
+        uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: /root/.m2/repository
           key: maven-${{ matrix.jdk }}-${{ hashFiles('**/pom.xml') }}
@@ -64,7 +64,7 @@ jobs:
       # Without the linters, because each JDK has other warnings.
       - if: matrix.jdk != 17
         run: ./verify
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: test-reports-${{ matrix.jdk }}
