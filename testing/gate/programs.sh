@@ -86,7 +86,7 @@ find_newer_jdk() {
 
 install_test_programs() {
   install_build_programs
-  need etcd etcd-server
+  want etcd etcd-server
   want postgres postgresql
   # Only slow tests that are no samples use these.
   if [[ $mode != gate && $mode != quick ]]; then

@@ -28,4 +28,9 @@ public final class OptionalProgram {
                     return isRequired ? fail(reason) : abort(reason);
                 });
     }
+
+    /** Does the same for etcd. */
+    public static Path requireEtcd() {
+        return require("etcd", "install it (Debian: apt-get install etcd-server)");
+    }
 }

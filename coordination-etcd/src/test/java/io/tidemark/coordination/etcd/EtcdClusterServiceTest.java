@@ -3,6 +3,7 @@ package io.tidemark.coordination.etcd;
 import io.tidemark.coordination.CoordinationFixture;
 import io.tidemark.coordination.EnsembleClients;
 import io.tidemark.coordination.ServiceSuite;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The service contract on a shared three-member cluster. */
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@NeedsEtcd
 class EtcdClusterServiceTest extends ServiceSuite {
     private EtcdCluster ensemble;
     private int cases;

@@ -7,6 +7,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.EnsembleContract;
 import io.tidemark.coordination.EnsembleFixture;
 import io.tidemark.coordination.Session;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The faults of single members, with a cluster of three. */
 @Tag("slow")
+@NeedsEtcd
 class EtcdClusterTest extends EnsembleContract {
     @TempDir
     static Path directory;

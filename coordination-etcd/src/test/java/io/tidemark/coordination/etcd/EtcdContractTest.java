@@ -4,6 +4,7 @@ import io.tidemark.coordination.CoordinationContract;
 import io.tidemark.coordination.CoordinationFixture;
 import io.tidemark.coordination.HostSafetyCases;
 import io.tidemark.coordination.IdleContract;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The contract on real servers; each case has one for itself while it runs, and a prefix of its own. */
 @Tag("slow")
 @Tag("sample-etcd")
+@NeedsEtcd
 class EtcdContractTest extends CoordinationContract implements IdleContract, HostSafetyCases {
     private static EtcdServers servers;
 

@@ -16,6 +16,7 @@ import io.tidemark.coordination.TcpProxy;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.WatchView;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Connection faults, restarts and compactions against a real etcd. */
 @Tag("slow")
+@NeedsEtcd
 class EtcdFaultsTest extends ConnectionFaultCases {
     @SuppressWarnings("NullAway.Init") // Set by startServer before each test.
     private EtcdServer server;

@@ -9,6 +9,7 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.fixture.Processes;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Name resolution, in a child JVM whose hosts file replaces DNS. */
 @Tag("slow")
 @Tag("long")
+@NeedsEtcd
 class EtcdHostNameTest {
     @TempDir
     Path directory;

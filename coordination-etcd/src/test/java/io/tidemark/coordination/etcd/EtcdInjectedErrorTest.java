@@ -11,6 +11,7 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.thread.InjectedError;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** After an Error on one of its threads, the client ends its sessions and fails its calls. */
+@NeedsEtcd
 class EtcdInjectedErrorTest {
     private static final Duration TTL = Duration.ofSeconds(30);
 

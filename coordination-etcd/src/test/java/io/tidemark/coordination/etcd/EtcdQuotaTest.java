@@ -14,6 +14,7 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.OutcomeUnknownException;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@NeedsEtcd
 class EtcdQuotaTest {
     @Test
     @Tag("slow")

@@ -19,6 +19,7 @@ import io.tidemark.coordination.TestIdentity;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.WatchView;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Three real members with TLS, client certificates and users. etcd reads its certificate for each handshake. */
 @Tag("slow")
 @Tag("long")
+@NeedsEtcd
 class EtcdRejectionTest extends RejectionContract {
     private static final int MEMBERS = 3;
     private static final String USER = "member";

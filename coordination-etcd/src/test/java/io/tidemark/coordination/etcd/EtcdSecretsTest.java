@@ -15,6 +15,7 @@ import io.tidemark.coordination.TestIdentity;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.Txn;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** Checks logs and exceptions for secrets. Runs in isolation, because it captures the whole process's log. */
 @Isolated
 @Tag("slow")
+@NeedsEtcd
 class EtcdSecretsTest {
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
     private static final Key KEY = Key.of("/key");

@@ -25,6 +25,7 @@ import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.WatchListener;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Users, permissions and certificates, right and wrong, with a real server. */
 @Tag("slow")
+@NeedsEtcd
 class EtcdSecurityTest {
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
     private static final Key KEY = Key.of("/key");

@@ -27,7 +27,7 @@ import io.grpc.stub.MetadataUtils;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.ServiceMember;
 import io.tidemark.coordination.TestIdentity;
-import java.io.File;
+import io.tidemark.watchdog.OptionalProgram;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -49,7 +49,6 @@ import org.jspecify.annotations.Nullable;
  * the pipe to this process closes.
  */
 final class EtcdServer extends ServiceMember {
-    private static final String BINARY = "etcd";
     private static final int PORTS_TRIED_MAX = 10;
 
     private final Path directory;
@@ -140,7 +139,7 @@ final class EtcdServer extends ServiceMember {
     public void launch() {
         String clientUrl = (identity.isPresent() ? "https" : "http") + "://127.0.0.1:" + clientPort;
         String peerUrl = "http://127.0.0.1:" + peerPort;
-        List<String> command = new ArrayList<>(List.of(binary()));
+        List<String> command = new ArrayList<>(List.of(OptionalProgram.requireEtcd().toString()));
         command.addAll(
                 List.of("--name", name, "--data-dir", directory.resolve("data").toString()));
         String listenUrls = identity.isPresent() ? clientUrl + ",http://127.0.0.1:" + plainPort : clientUrl;
@@ -160,17 +159,6 @@ final class EtcdServer extends ServiceMember {
             throw new UncheckedIOException("directory cannot be made: directory=" + directory, failed);
         }
         launch(command, directory.resolve("etcd.log"));
-    }
-
-    private static String binary() {
-        for (String dir : String.valueOf(System.getenv("PATH")).split(File.pathSeparator, -1)) {
-            Path candidate = Path.of(dir, BINARY);
-            if (Files.isExecutable(candidate)) {
-                return candidate.toString();
-            }
-        }
-        throw new AssertionError("etcd is missing, and these tests are never skipped; run:"
-                + " apt-get update && apt-get install -y etcd-server");
     }
 
     /** Returns the body of a health endpoint, or an empty string on failure. */

@@ -15,6 +15,7 @@ import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.TooLargeException;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Transactions that need more conditions than etcd takes, with a real server. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@NeedsEtcd
 class TxnConditionsTest {
     private static final byte[] VALUE = "v".getBytes(StandardCharsets.UTF_8);
     private static final int MANY = Limits.PORTABLE.maxTxnOps();

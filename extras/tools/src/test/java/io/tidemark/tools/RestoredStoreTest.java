@@ -19,6 +19,7 @@ import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.Directories;
 import io.tidemark.tools.system.Machine;
+import io.tidemark.watchdog.OptionalProgram;
 import io.tidemark.watchdog.Sampled;
 import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
@@ -412,6 +413,9 @@ class RestoredStoreTest {
     }
 
     private void serve(String backEnd) {
+        if (backEnd.equals("etcd")) {
+            OptionalProgram.requireEtcd();
+        }
         service = backEnd.equals("zk")
                 ? new Ensemble(Ensemble.Backend.ZK, launcher, 1)
                 : new Ensemble(Ensemble.Backend.ETCD, launcher, 1, "--heartbeat-interval=20", "--election-timeout=100");

@@ -155,7 +155,7 @@ class VerifyScriptTest {
 
     @Test
     void shouldReportTheTestsOfMissingProgramsAsLeftOut() throws Exception {
-        for (String program : List.of("chromium", "kcat", "weed", "minio")) {
+        for (String program : List.of("etcd", "chromium", "kcat", "weed", "minio")) {
             Files.delete(root.resolve("bin").resolve(program));
         }
         maven(0, DONE, """
@@ -167,8 +167,8 @@ class VerifyScriptTest {
                 """);
 
         run("./verify", "--full").assertHas(0, "tests of SampleTest: kcat is missing; Debian: get it\n", "1 skipped");
-        run("./verify", "--long").assertHas(1, "chromium is missing; install it");
-        run(".ci/run").assertHas(1, "chromium is missing; install it");
+        run("./verify", "--long").assertHas(1, "etcd is missing; install it");
+        run(".ci/run").assertHas(1, "etcd is missing; install it");
     }
 
     @Test

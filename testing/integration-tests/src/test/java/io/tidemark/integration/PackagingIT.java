@@ -15,6 +15,7 @@ import io.tidemark.coordination.ReadMode;
 import io.tidemark.metadata.Release;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
+import io.tidemark.watchdog.NeedsEtcd;
 import io.tidemark.watchdog.OptionalProgram;
 import io.tidemark.watchdog.Sampled;
 import java.io.File;
@@ -54,6 +55,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * also run on the JDK 25 or newer that {@code -Dtidemark.host.jdk=DIR} names.
  */
 @Tag("slow")
+@NeedsEtcd
 final class PackagingIT {
     private static final String VERSION = System.getProperty("tidemark.version");
     private static final String JDK = System.getProperty("java.home");

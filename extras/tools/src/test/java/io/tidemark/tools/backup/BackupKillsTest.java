@@ -31,6 +31,7 @@ import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.Directories;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -58,6 +59,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("slow")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it starts the commands with env")
+@NeedsEtcd
 final class BackupKillsTest {
     private static final Pattern POINT =
             Pattern.compile("\"lastPoint\":\"([^\"]+)\",\"completeUpTo\":\"([^\"]+)\".*\"behind\":\\[(]?)");

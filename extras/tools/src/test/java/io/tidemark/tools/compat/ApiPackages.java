@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** The API as the guide lists it. */
-final class ApiPackages {
+public final class ApiPackages {
     private ApiPackages() {}
 
     /** Returns the names of packages and of single types. */
@@ -26,7 +26,7 @@ final class ApiPackages {
     }
 
     /** Describes the API on the class path. Leaves out types that are marked internal, and members that name one. */
-    static List<String> signatures(ImportOption jars) throws IOException {
+    public static List<String> signatures(ImportOption jars) throws IOException {
         Pattern files = Pattern.compile(".*/(" + String.join("|", listed()).replace('.', '/') + ")(/[^/]+)?\\.class");
         List<JavaClass> types = ArchConfiguration.withThreadLocalScope(configuration -> {
             // Importing all that the API's classes use would take much longer.

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A state machine that adds up deposits, and doubles them from logic version 1 on. Its log has digests of its results,
  * an upgrade and a snapshot after that upgrade. The host's thread writes the fields.
  */
-final class SampleAccount implements PersistentStateMachine<String, String> {
+public final class SampleAccount implements PersistentStateMachine<String, String> {
     /** The file of a host that stopped before the last two deposits. */
     static final String DATABASE = "account.db";
 
@@ -35,7 +35,7 @@ final class SampleAccount implements PersistentStateMachine<String, String> {
     private int factor = 1;
 
     /** The recorded results are in euros. */
-    SampleAccount(Path database) {
+    public SampleAccount(Path database) {
         this(database, "\u20ac");
     }
 
@@ -63,7 +63,7 @@ final class SampleAccount implements PersistentStateMachine<String, String> {
         List.of(amounts).forEach(amount -> Await.done(host.submit(amount)));
     }
 
-    Replicated<String, String> start(Broker broker) {
+    public Replicated<String, String> start(Broker broker) {
         return Replicated.builder("account", broker).start(this, Codec.utf8(), Codec.utf8());
     }
 

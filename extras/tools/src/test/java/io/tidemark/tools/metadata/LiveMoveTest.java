@@ -31,6 +31,7 @@ import io.tidemark.tools.CommandRun;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.cluster.Server;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,6 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Moves running brokers between a real ZooKeeper and a real etcd, through the commands and the Java API. */
 @Tag("slow")
+@NeedsEtcd
 class LiveMoveTest {
     private static CoordinationServers servers;
 

@@ -18,6 +18,7 @@ import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.cluster.Ensemble;
 import io.tidemark.tools.cluster.Launcher;
 import io.tidemark.tools.system.ChildProcess;
+import io.tidemark.watchdog.NeedsEtcd;
 import io.tidemark.watchdog.OptionalProgram;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -99,6 +100,7 @@ class RollingBackupTest {
     }
 
     @Test
+    @NeedsEtcd
     void shouldRestoreAStoppedClusterIntoAnExternalStoreWithoutConsent() throws Exception {
         try (Launcher launcher = Launcher.of(root.resolve("store"), Tidemark.class)) {
             installWith(Ensemble.Backend.ETCD, launcher);

@@ -10,6 +10,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.transport.PortProbe;
+import io.tidemark.watchdog.NeedsEtcd;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Each port of a broker, ZooKeeper and etcd, given where another is expected. */
 @Tag("slow")
+@NeedsEtcd
 final class WrongPortTest {
     @TempDir
     static Path directory;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.compat;
+package io.tidemark.tools.manual;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.compat;
+package io.tidemark.tools.manual;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.compat;
+package io.tidemark.tools.manual;
 
 import java.util.ArrayList;
 import java.util.HashMap;

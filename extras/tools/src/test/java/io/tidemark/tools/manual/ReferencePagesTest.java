@@ -1,9 +1,10 @@
-package io.tidemark.tools.compat;
+package io.tidemark.tools.manual;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import io.tidemark.tools.CommandTables;
+import io.tidemark.tools.compat.ApiPackages;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.compat;
+package io.tidemark.tools.manual;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -9,6 +9,7 @@ import io.tidemark.client.Client;
 import io.tidemark.metrics.Metric;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.statemachine.Replicated;
+import io.tidemark.tools.compat.SampleAccount;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;

@@ -1,4 +1,4 @@
-package io.tidemark.tools.compat;
+package io.tidemark.tools.manual;
 
 import java.util.LinkedHashMap;
 import java.util.List;
