@@ -52,13 +52,10 @@ final class EndSearches {
     private void finish(Search search) {
         final PartitionFetch fetch = search.partition.fetch;
         if (fetch.generation() == search.generation) {
-            fetch.epochs.clear();
             final int epoch = search.epoch.isCompletedExceptionally()
                     ? FetchedEpochs.NO_EPOCH
                     : search.epoch.getNow(FetchedEpochs.NO_EPOCH);
-            fetch.startAt(search.offset, epoch);
-            fetch.epochs.lacksLast(false);
-            fetch.hasBacklog = false;
+            fetch.startAtEnd(search.offset, epoch);
             chunks.signal();
         }
         quiet.visit(search.partition);

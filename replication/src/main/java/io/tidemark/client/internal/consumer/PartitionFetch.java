@@ -200,6 +200,14 @@ final class PartitionFetch {
         resolve(to);
     }
 
+    /** Starts where no record can be read yet. A search has looked for {@code epoch}, and no further one follows. */
+    void startAtEnd(long to, int epoch) {
+        epochs.clear();
+        startAt(to, epoch);
+        epochs.lacksLast(false);
+        hasBacklog = false;
+    }
+
     /** Publishes a resolved start offset to the consumer thread. */
     void resolve(long to) {
         advance(to);
