@@ -16,21 +16,7 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0</url>
     </license>
   </licenses>
-  <!-- Maven Central also requires these. Fill them in before the first upload.
-  <url></url>
-  <developers>
-    <developer>
-      <name></name>
-      <email></email>
-    </developer>
-  </developers>
-  <scm child.scm.connection.inherit.append.path="false" child.scm.developerConnection.inherit.append.path="false"
-       child.scm.url.inherit.append.path="false">
-    <connection></connection>
-    <developerConnection></developerConnection>
-    <url></url>
-  </scm>
-  -->
+  <!-- ./release adds url, developers and scm from its arguments. -->
   <modules>
     <module>extras/bom</module>
     <!-- The core. -->
@@ -118,7 +104,7 @@
     <test.halt.seconds>600</test.halt.seconds>
     <test.fork.seconds>1800</test.fork.seconds>
     <!-- Compiled with the tests of each module, so that a module needs no other one to run its tests. -->
-    <test.watchdog>${maven.multiModuleProjectDirectory}/testing/watchdog</test.watchdog>
+    <test.support>${maven.multiModuleProjectDirectory}/testing/support</test.support>
     <!-- The files that Checkstyle and Error Prone check, as patterns with commas between them. ./verify sets it. -->
     <lint.files>**/*.java</lint.files>
     <javac.lint>-Xlint:all,-processing,-requires-automatic,-requires-transitive-automatic</javac.lint>
@@ -671,7 +657,7 @@
               <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
               <test.halt.seconds>${test.halt.seconds}</test.halt.seconds>
             </systemPropertyVariables>
-            <additionalClasspathElements>${test.watchdog}/resources</additionalClasspathElements>
+            <additionalClasspathElements>${test.support}/resources</additionalClasspathElements>
             <forkedProcessTimeoutInSeconds>${test.fork.seconds}</forkedProcessTimeoutInSeconds>
           </configuration>
         </plugin>
@@ -753,7 +739,7 @@
               <includes>
                 <include>src/main/java/**/*.java</include>
                 <include>src/test/java/**/*.java</include>
-                <include>testing/watchdog/java/**/*.java</include>
+                <include>testing/support/java/**/*.java</include>
               </includes>
               <palantirJavaFormat>
                 <version>2.103.0</version>
@@ -807,7 +793,7 @@
               <useModulePath>false</useModulePath>
               <compileSourceRoots>
                 <root>${project.build.testSourceDirectory}</root>
-                <root>${test.watchdog}/java</root>
+                <root>${test.support}/java</root>
               </compileSourceRoots>
             </configuration>
           </execution>
@@ -826,7 +812,7 @@
             <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
             <test.halt.seconds>${test.halt.seconds}</test.halt.seconds>
           </systemPropertyVariables>
-          <additionalClasspathElements>${test.watchdog}/resources</additionalClasspathElements>
+          <additionalClasspathElements>${test.support}/resources</additionalClasspathElements>
           <forkedProcessTimeoutInSeconds>${test.fork.seconds}</forkedProcessTimeoutInSeconds>
         </configuration>
         <executions>
@@ -1088,7 +1074,7 @@
                     <!-- Below module-info.java, which would make the compiler ignore the class path. -->
                     <root>${project.build.sourceDirectory}/io</root>
                     <root>${project.build.testSourceDirectory}</root>
-                    <root>${test.watchdog}/java</root>
+                    <root>${test.support}/java</root>
                   </compileSourceRoots>
                   <testIncludes>${lint.files}</testIncludes>
                   <!-- Those of the tests, which repeat those of the main sources. -->

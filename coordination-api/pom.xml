@@ -73,7 +73,7 @@
               <!-- Other modules have their own copies on the class path. -->
               <excludes>
                 <exclude>logback-test.xml</exclude>
-                <exclude>io/tidemark/watchdog/**</exclude>
+                <exclude>io/tidemark/testing/**</exclude>
               </excludes>
             </configuration>
           </execution>

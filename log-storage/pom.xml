@@ -139,7 +139,7 @@
             <configuration>
               <!-- Other modules have their own copy on the class path. -->
               <excludes>
-                <exclude>io/tidemark/watchdog/**</exclude>
+                <exclude>io/tidemark/testing/**</exclude>
               </excludes>
             </configuration>
           </execution>

@@ -18,7 +18,7 @@ select_lint_files() {
     return
   fi
   # The ends of the paths, without io/, because the linters start in different directories.
-  files=$(sed -nE 's#^(.*/src/(main|test)|testing/watchdog)/java/(io/)?(.*\.java)$#\4#p' <<<"$files" | sort -u)
+  files=$(sed -nE 's#^(.*/src/(main|test)|testing/support)/java/(io/)?(.*\.java)$#\4#p' <<<"$files" | sort -u)
   # The length of an argument is limited.
   ((${#files} < 60000)) || return 0
   lint_scope="the files that changed since $base"

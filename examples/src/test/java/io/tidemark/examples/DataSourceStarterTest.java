@@ -8,7 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.client.Client;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.spring.TidemarkAutoConfiguration;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

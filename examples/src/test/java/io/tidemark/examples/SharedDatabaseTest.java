@@ -16,7 +16,7 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.postgres.PostgresCoordination;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

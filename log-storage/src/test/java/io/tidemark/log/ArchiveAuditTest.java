@@ -16,7 +16,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.MemoryObjectStore;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;

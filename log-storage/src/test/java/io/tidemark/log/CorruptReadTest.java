@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.SmallLog.Stored;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.watchdog.MemoryDisk;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.MemoryDisk;
+import io.tidemark.testing.Sampled;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

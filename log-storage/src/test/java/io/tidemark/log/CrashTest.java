@@ -3,7 +3,7 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -9,7 +9,7 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.layout.SegmentFileName;
 import io.tidemark.log.memory.Buffers;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

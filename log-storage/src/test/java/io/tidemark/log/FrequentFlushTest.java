@@ -5,7 +5,7 @@ import static io.tidemark.log.TestBatches.records;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

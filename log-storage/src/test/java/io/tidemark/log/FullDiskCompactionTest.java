@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

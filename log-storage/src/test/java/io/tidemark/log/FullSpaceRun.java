@@ -8,7 +8,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.MemoryObjectStore;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -2,8 +2,8 @@ package io.tidemark.log;
 
 import io.tidemark.log.FullSpaceRun.Feature;
 import io.tidemark.log.FullSpaceRun.Space;
-import io.tidemark.watchdog.Sampled;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.Sampled;
+import io.tidemark.testing.TestSeed;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;

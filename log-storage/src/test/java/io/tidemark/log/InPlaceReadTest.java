@@ -1,6 +1,6 @@
 package io.tidemark.log;
 
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.watchdog.MemoryDisk;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.MemoryDisk;
+import io.tidemark.testing.Sampled;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.read.TransactionMarkers;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.TestSeed;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.SystemFileSystem;
-import io.tidemark.watchdog.MemoryDisk;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.MemoryDisk;
+import io.tidemark.testing.TestSeed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

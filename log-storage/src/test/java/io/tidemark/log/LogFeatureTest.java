@@ -16,7 +16,7 @@ import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.io.fake.MemoryObjectStore;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.tidemark.log;
 
 import static io.tidemark.log.TestBatches.append;
 import static io.tidemark.log.TestBatches.records;
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -11,7 +11,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.Work;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.Arrays;

@@ -9,7 +9,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -6,7 +6,7 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.origin.StoreView;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.tidemark.log;
 
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.await;
 
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;

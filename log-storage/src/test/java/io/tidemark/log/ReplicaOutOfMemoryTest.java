@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;

@@ -13,7 +13,7 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -9,7 +9,7 @@ import io.tidemark.log.io.CountingFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.tail.OpenLogBatches;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;

@@ -1,12 +1,12 @@
 package io.tidemark.log;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.watchdog.MemoryDisk;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.MemoryDisk;
+import io.tidemark.testing.Sampled;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

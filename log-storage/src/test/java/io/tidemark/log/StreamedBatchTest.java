@@ -14,7 +14,7 @@ import io.tidemark.log.codec.SharedRecordStreams;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchValidator;
 import io.tidemark.log.format.RecordFields;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

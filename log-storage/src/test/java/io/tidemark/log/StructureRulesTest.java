@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.tidemark.watchdog.StructureRules;
-import io.tidemark.watchdog.StructureRules.Exemption;
-import io.tidemark.watchdog.StructureRules.Limit;
+import io.tidemark.testing.StructureRules;
+import io.tidemark.testing.StructureRules.Exemption;
+import io.tidemark.testing.StructureRules.Limit;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

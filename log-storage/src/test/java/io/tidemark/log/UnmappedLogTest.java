@@ -1,6 +1,6 @@
 package io.tidemark.log;
 
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -14,7 +14,7 @@ import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;

@@ -15,7 +15,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.tidemark.watchdog.StructureRules;
+import io.tidemark.testing.StructureRules;
 import io.tidemark.wire.KafkaAppend;
 import java.util.ArrayList;
 import java.util.List;

@@ -27,7 +27,7 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.security.Principal;
 import io.tidemark.security.Right;
 import io.tidemark.security.SecurityConfig;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -17,7 +17,7 @@ import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.tidemark.broker;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -16,7 +16,7 @@ import io.tidemark.client.PartitionMove;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.RecordPosition;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

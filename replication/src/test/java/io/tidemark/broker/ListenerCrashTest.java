@@ -1,6 +1,6 @@
 package io.tidemark.broker;
 
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -11,7 +11,7 @@ import io.tidemark.client.Message;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.internal.TidemarkClient;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;

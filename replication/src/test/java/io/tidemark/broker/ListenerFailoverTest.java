@@ -1,6 +1,6 @@
 package io.tidemark.broker;
 
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
 import io.tidemark.client.Client;
@@ -9,8 +9,8 @@ import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.coordination.fixture.Processes;
-import io.tidemark.watchdog.Sampled;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.Sampled;
+import io.tidemark.testing.TestSeed;
 import io.tidemark.wire.GroupsTopic;
 import java.io.IOException;
 import java.nio.file.Path;

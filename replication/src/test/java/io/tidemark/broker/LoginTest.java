@@ -1,7 +1,7 @@
 package io.tidemark.broker;
 
-import static io.tidemark.watchdog.TestDeadline.BEYOND_DEADLINE;
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.BEYOND_DEADLINE;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -15,7 +15,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

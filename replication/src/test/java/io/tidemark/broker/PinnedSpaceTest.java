@@ -6,7 +6,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import io.tidemark.wire.ErrorCode;
 import java.io.File;
 import java.time.Duration;

@@ -13,7 +13,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.log.Compression;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -17,7 +17,7 @@ import io.tidemark.security.ClientAuth;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.DevelopmentCa;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;

@@ -1,6 +1,6 @@
 package io.tidemark.broker;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -16,7 +16,7 @@ import io.tidemark.client.ProducerFencedException;
 import io.tidemark.client.TransactionDescription;
 import io.tidemark.log.Compression;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.TestSeed;
 import io.tidemark.wire.ErrorCode;
 import java.time.Duration;
 import java.util.ArrayList;

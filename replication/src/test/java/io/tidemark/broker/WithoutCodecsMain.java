@@ -1,6 +1,6 @@
 package io.tidemark.broker;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;

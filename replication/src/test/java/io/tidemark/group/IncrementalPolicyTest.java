@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.TopicPartition;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.TestSeed;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;

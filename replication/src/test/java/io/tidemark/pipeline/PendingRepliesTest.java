@@ -6,7 +6,7 @@ import io.tidemark.pipeline.connection.ForwardedRequests;
 import io.tidemark.pipeline.connection.InboundConnection;
 import io.tidemark.pipeline.state.Acknowledgement;
 import io.tidemark.pipeline.state.PendingReplies;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.TestSeed;
 import io.tidemark.wire.ErrorCode;
 import java.nio.file.Path;
 import java.util.ArrayList;

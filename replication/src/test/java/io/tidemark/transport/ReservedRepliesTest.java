@@ -9,7 +9,7 @@ import io.tidemark.coordination.Await;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.security.internal.TlsEngines;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;

@@ -10,7 +10,7 @@ import io.tidemark.coordination.Await;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.security.internal.TlsEngines;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.ArrayList;

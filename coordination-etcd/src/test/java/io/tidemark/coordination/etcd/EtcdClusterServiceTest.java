@@ -3,7 +3,7 @@ package io.tidemark.coordination.etcd;
 import io.tidemark.coordination.CoordinationFixture;
 import io.tidemark.coordination.EnsembleClients;
 import io.tidemark.coordination.ServiceSuite;
-import io.tidemark.watchdog.NeedsEtcd;
+import io.tidemark.testing.NeedsEtcd;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -7,7 +7,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.EnsembleContract;
 import io.tidemark.coordination.EnsembleFixture;
 import io.tidemark.coordination.Session;
-import io.tidemark.watchdog.NeedsEtcd;
+import io.tidemark.testing.NeedsEtcd;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

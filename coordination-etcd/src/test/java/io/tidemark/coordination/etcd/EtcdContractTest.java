@@ -4,7 +4,7 @@ import io.tidemark.coordination.CoordinationContract;
 import io.tidemark.coordination.CoordinationFixture;
 import io.tidemark.coordination.HostSafetyCases;
 import io.tidemark.coordination.IdleContract;
-import io.tidemark.watchdog.NeedsEtcd;
+import io.tidemark.testing.NeedsEtcd;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -16,7 +16,7 @@ import io.tidemark.coordination.TcpProxy;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.WatchView;
-import io.tidemark.watchdog.NeedsEtcd;
+import io.tidemark.testing.NeedsEtcd;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -9,7 +9,7 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.fixture.Processes;
-import io.tidemark.watchdog.NeedsEtcd;
+import io.tidemark.testing.NeedsEtcd;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

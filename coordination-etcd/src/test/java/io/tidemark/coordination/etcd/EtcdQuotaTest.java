@@ -14,7 +14,7 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.OutcomeUnknownException;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
-import io.tidemark.watchdog.NeedsEtcd;
+import io.tidemark.testing.NeedsEtcd;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;

@@ -27,7 +27,7 @@ import io.grpc.stub.MetadataUtils;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.ServiceMember;
 import io.tidemark.coordination.TestIdentity;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -139,7 +139,8 @@ final class EtcdServer extends ServiceMember {
     public void launch() {
         String clientUrl = (identity.isPresent() ? "https" : "http") + "://127.0.0.1:" + clientPort;
         String peerUrl = "http://127.0.0.1:" + peerPort;
-        List<String> command = new ArrayList<>(List.of(OptionalProgram.requireEtcd().toString()));
+        List<String> command =
+                new ArrayList<>(List.of(OptionalProgram.requireEtcd().toString()));
         command.addAll(
                 List.of("--name", name, "--data-dir", directory.resolve("data").toString()));
         String listenUrls = identity.isPresent() ? clientUrl + ",http://127.0.0.1:" + plainPort : clientUrl;

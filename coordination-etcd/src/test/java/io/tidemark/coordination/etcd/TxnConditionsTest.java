@@ -15,7 +15,7 @@ import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.TooLargeException;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
-import io.tidemark.watchdog.NeedsEtcd;
+import io.tidemark.testing.NeedsEtcd;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;

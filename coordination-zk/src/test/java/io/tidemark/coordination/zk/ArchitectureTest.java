@@ -8,8 +8,8 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.tidemark.watchdog.StructureRules;
-import io.tidemark.watchdog.StructureRules.MainClasses;
+import io.tidemark.testing.StructureRules;
+import io.tidemark.testing.StructureRules.MainClasses;
 import java.nio.file.Files;
 import java.util.Random;
 

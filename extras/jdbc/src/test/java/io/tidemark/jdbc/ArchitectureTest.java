@@ -4,7 +4,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.tidemark.watchdog.StructureRules;
+import io.tidemark.testing.StructureRules;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 

@@ -11,7 +11,7 @@ import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
 import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -17,7 +17,7 @@ import io.tidemark.client.RecordHeader;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.jdbc.OutboxStatus.HeldRow;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;

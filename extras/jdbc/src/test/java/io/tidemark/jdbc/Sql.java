@@ -3,7 +3,7 @@ package io.tidemark.jdbc;
 import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.tidemark.client.NewTopic;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.SystemFileSystem;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

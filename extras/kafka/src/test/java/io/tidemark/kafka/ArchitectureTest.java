@@ -6,7 +6,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import io.tidemark.watchdog.StructureRules;
+import io.tidemark.testing.StructureRules;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.fixture.ClusterViews;
 import io.tidemark.metrics.Metric;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

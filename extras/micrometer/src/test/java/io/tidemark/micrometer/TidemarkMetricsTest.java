@@ -17,7 +17,7 @@ import io.tidemark.client.Client;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.metrics.Metric;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidemark.spring;
 
 import static io.tidemark.spring.DatabaseApplication.MANAGER;
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -26,7 +26,7 @@ import io.tidemark.client.ValueCodec;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.spring.DatabaseApplication.Account;
 import io.tidemark.statemachine.Replicated;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import jakarta.persistence.EntityManagerFactory;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -10,7 +10,7 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.fixture.ClusterViews;
 import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

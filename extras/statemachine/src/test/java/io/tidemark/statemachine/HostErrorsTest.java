@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.NewTopic;
 import io.tidemark.log.thread.Runner;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -21,7 +21,7 @@ import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.TidemarkException;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,6 +1,6 @@
 package io.tidemark.tools;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

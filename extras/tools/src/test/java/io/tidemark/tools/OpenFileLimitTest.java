@@ -10,7 +10,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.fixture.Processes;
-import io.tidemark.watchdog.MemoryDisk;
+import io.tidemark.testing.MemoryDisk;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,6 +1,6 @@
 package io.tidemark.tools;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,9 +10,9 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
+import io.tidemark.testing.TestDeadline;
 import io.tidemark.tools.cluster.ZooKeeperCommand;
 import io.tidemark.tools.system.ChildProcess;
-import io.tidemark.watchdog.TestDeadline;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;

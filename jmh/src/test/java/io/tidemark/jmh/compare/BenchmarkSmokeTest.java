@@ -3,7 +3,7 @@ package io.tidemark.jmh.compare;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

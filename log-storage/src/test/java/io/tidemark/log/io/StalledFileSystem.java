@@ -1,6 +1,6 @@
 package io.tidemark.log.io;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 
 import io.tidemark.log.io.FileSystem.OpenMode;
 import java.io.IOException;

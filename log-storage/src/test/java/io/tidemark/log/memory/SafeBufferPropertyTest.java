@@ -2,7 +2,7 @@ package io.tidemark.log.memory;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.TestSeed;
 import java.io.StringWriter;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

@@ -1,6 +1,6 @@
 package io.tidemark.log.runtime;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import org.junit.jupiter.api.Test;

@@ -22,7 +22,7 @@ import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
 import java.net.InetAddress;

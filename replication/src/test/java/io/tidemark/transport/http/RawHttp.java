@@ -1,6 +1,6 @@
 package io.tidemark.transport.http;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;

@@ -1,16 +1,16 @@
 package io.tidemark.integration;
 
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.FreePorts;
+import io.tidemark.testing.OptionalProgram;
+import io.tidemark.testing.TestDeadline;
 import io.tidemark.tools.system.ChildProcess;
 import io.tidemark.tools.system.ChildProcesses;
-import io.tidemark.watchdog.OptionalProgram;
-import io.tidemark.watchdog.TestDeadline;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;

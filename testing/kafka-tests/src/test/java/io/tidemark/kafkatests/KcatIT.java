@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.junit.TidemarkCluster;
 import io.tidemark.security.ScramCredentialsFile;
 import io.tidemark.security.internal.DevelopmentCa;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,7 +4,7 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.TestSeed;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;

@@ -3,8 +3,8 @@ package io.tidemark.coordination.zk.embedded;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.coordination.zk.embedded.EnsembleModel.Mutant;
-import io.tidemark.watchdog.Sampled;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.Sampled;
+import io.tidemark.testing.TestSeed;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

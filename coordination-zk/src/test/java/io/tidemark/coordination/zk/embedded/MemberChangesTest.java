@@ -19,7 +19,7 @@ import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.TestSeed;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

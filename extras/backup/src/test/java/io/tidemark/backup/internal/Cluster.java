@@ -1,6 +1,6 @@
 package io.tidemark.backup.internal;
 
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.broker.Broker;

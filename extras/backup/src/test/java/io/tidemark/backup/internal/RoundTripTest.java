@@ -1,7 +1,7 @@
 package io.tidemark.backup.internal;
 
 import static io.tidemark.backup.internal.Cluster.bytes;
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -19,7 +19,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.log.Compression;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.TestSeed;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;

@@ -1,7 +1,7 @@
 package io.tidemark.backup.internal;
 
 import static io.tidemark.backup.internal.Store.round;
-import static io.tidemark.watchdog.TestDeadline.await;
+import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;

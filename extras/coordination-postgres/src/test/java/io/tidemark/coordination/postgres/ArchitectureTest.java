@@ -4,8 +4,8 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
-import io.tidemark.watchdog.StructureRules;
-import io.tidemark.watchdog.StructureRules.MainClasses;
+import io.tidemark.testing.StructureRules;
+import io.tidemark.testing.StructureRules.MainClasses;
 
 @AnalyzeClasses(locations = MainClasses.class, importOptions = MainClasses.class)
 @ArchTag("slow")

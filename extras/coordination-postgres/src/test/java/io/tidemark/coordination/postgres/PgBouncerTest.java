@@ -14,7 +14,7 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ServiceProcess;
 import io.tidemark.coordination.ServiceSuite;
 import io.tidemark.coordination.WatchView;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

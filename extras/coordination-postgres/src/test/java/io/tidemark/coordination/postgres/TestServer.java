@@ -4,7 +4,7 @@ import io.tidemark.coordination.Await;
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.coordination.thread.Runner;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

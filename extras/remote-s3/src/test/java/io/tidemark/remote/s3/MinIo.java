@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.coordination.FreePorts;
 import io.tidemark.coordination.TestIdentity;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.HttpURLConnection;

@@ -19,7 +19,7 @@ import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.ObjectStoreException;
 import io.tidemark.log.io.ObjectStoreException.Kind;
 import io.tidemark.remote.s3.host.Zeros;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

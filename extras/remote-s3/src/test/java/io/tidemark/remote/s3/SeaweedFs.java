@@ -2,7 +2,7 @@ package io.tidemark.remote.s3;
 
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.FreePorts;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -16,7 +16,7 @@ import io.tidemark.log.WriterFencedException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.remote.s3.host.Zeros;
-import io.tidemark.watchdog.TestDeadline;
+import io.tidemark.testing.TestDeadline;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -10,7 +10,7 @@ import io.tidemark.coordination.Await;
 import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.jdbc.Inbox;
 import io.tidemark.jdbc.Outbox;
-import io.tidemark.watchdog.OptionalProgram;
+import io.tidemark.testing.OptionalProgram;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

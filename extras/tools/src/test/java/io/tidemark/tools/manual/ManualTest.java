@@ -111,7 +111,7 @@ final class ManualTest {
     void shouldNameOnlyClassesAndMethodsThatExist() throws IOException {
         Map<String, Path> sources = new HashMap<>();
         try (Stream<Path> modules = Files.walk(ROOT, 3)) {
-            for (Path source : modules.filter(path -> path.endsWith("src") || path.endsWith("testing/watchdog"))
+            for (Path source : modules.filter(path -> path.endsWith("src") || path.endsWith("testing/support"))
                     .toList()) {
                 try (Stream<Path> files = Files.walk(source)) {
                     files.forEach(file -> sources.put(file.getFileName().toString(), file));

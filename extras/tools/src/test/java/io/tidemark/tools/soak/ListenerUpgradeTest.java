@@ -1,10 +1,10 @@
 package io.tidemark.tools.soak;
 
+import static io.tidemark.testing.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.await;
 import static io.tidemark.tools.soak.ListenerHost.AT_LEAST_ONCE;
 import static io.tidemark.tools.soak.ListenerHost.EXACTLY_ONCE;
 import static io.tidemark.tools.soak.ListenerHost.INPUT;
-import static io.tidemark.watchdog.TestDeadline.DEADLINE;
-import static io.tidemark.watchdog.TestDeadline.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

@@ -2,7 +2,7 @@ package io.tidemark.log.archive.upload;
 
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -13,7 +13,7 @@ import io.tidemark.log.WriterFencedException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.MemoryObjectStore;
 import io.tidemark.log.retention.RetentionRules;
-import io.tidemark.watchdog.Sampled;
+import io.tidemark.testing.Sampled;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.group.GroupLog;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.group.internal.transaction.TransactionRecord.State;
-import io.tidemark.watchdog.TestSeed;
+import io.tidemark.testing.TestSeed;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.TransactionRef;
 import java.time.Duration;

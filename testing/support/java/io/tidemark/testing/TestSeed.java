@@ -1,4 +1,4 @@
-package io.tidemark.watchdog;
+package io.tidemark.testing;
 
 /** Chooses the seed of a random test, so that a commit always runs the same cases outside {@code --long}. */
 public final class TestSeed {

@@ -1,4 +1,4 @@
-package io.tidemark.watchdog;
+package io.tidemark.testing;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

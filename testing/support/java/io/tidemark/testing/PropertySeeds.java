@@ -1,4 +1,4 @@
-package io.tidemark.watchdog;
+package io.tidemark.testing;
 
 import net.jqwik.api.lifecycle.AroundPropertyHook;
 import net.jqwik.api.lifecycle.PropagationMode;

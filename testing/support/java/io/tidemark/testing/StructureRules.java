@@ -1,4 +1,4 @@
-package io.tidemark.watchdog;
+package io.tidemark.testing;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

@@ -1,4 +1,4 @@
-package io.tidemark.watchdog;
+package io.tidemark.testing;
 
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;

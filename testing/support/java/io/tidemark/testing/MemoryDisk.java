@@ -1,4 +1,4 @@
-package io.tidemark.watchdog;
+package io.tidemark.testing;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.tidemark.watchdog;
+package io.tidemark.testing;
 
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
