@@ -93,6 +93,7 @@ install_test_programs() {
     # Those who have Chromium under another name say so in this property.
     [[ ${options[*]-} == *-Dtidemark.chromium=* ]] || want chromium chromium
     want kcat kcat
+    want gpg gnupg
     install_weed
     want pgbouncer pgbouncer
     install_minio

@@ -44,6 +44,18 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <!-- Maven then builds every published library before this module. -->
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-spring-kafka-test</artifactId>
+      <version>${project.version}</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-coordination-api</artifactId>
       <type>test-jar</type>
@@ -113,19 +125,6 @@
           <value>true</value>
         </property>
       </activation>
-      <dependencies>
-        <dependency>
-          <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-spring-kafka-test</artifactId>
-          <version>${project.version}</version>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-      </dependencies>
       <build>
         <plugins>
           <plugin>

@@ -46,6 +46,26 @@ class ReleaseScriptTest {
     }
 
     @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --url                                                             | --url needs a value
+            --url;--maintainer;A <a@example.org>                              | --url needs a value
+            --url;https://example.org                                         | needs both --url and --maintainer
+            --sign;key                                                        | needs both --url and --maintainer
+            --url=example.org;--maintainer=A <a@example.org>                  | --url needs an https address
+            --url=https://secret@example.org;--maintainer=A <a@example.org>   | --url needs an https address
+            --url=https://example.org;--maintainer=A                          | maintainer=A
+            --url=https://example.org;--maintainer=<a@example.org>            | needs a name and an address
+            --url=https://example.org;--maintainer=A <a@example.org>;--sign=k | no such secret key: key=k
+            """)
+    void shouldRejectBadAddressesBeforeItBuilds(String options, String advice) throws Exception {
+        String output = release("0.6", "0.6.0", 2, options.split(";", -1));
+
+        assertTrue(output.contains(advice), output);
+        assertFalse(output.contains("secret@"), output);
+        assertFalse(Files.exists(root.resolve("built")));
+    }
+
+    @ParameterizedTest
     @CsvSource({"0.6, 0.6.0", "0.6.1, 0.6.1-rc1"})
     void shouldWriteTheNumberIntoThePomAndTheDependenciesOfThePages(String heading, String version) throws Exception {
         release(heading, version, MAVEN_STATUS);
@@ -53,6 +73,10 @@ class ReleaseScriptTest {
         assertTrue(built("pom.xml").contains("<revision>" + version + "</revision>"));
         assertTrue(built("pom.xml").contains("<tidemark.release>" + version + "</tidemark.release>"));
         assertTrue(built("README.md").contains("<version>" + version + "</version>"));
+        assertTrue(built("README.md").contains("tidemark-release v" + version + "\n"));
+        assertTrue(built("README.md").contains("-Drevision=" + version + " "));
+        assertFalse(built("README.md").contains("(unreleased)"));
+        assertFalse(built("pom.xml").contains("<scm") || built("pom.xml").contains("<developers"));
         assertTrue(built(DEPENDENCIES).contains("io.tidemark:tidemark-bom:" + version + "\""));
         for (String page : List.of("README.md", DEPENDENCIES)) {
             assertFalse(built(page).contains("SNAPSHOT<") || built(page).contains("SNAPSHOT\""), page);
@@ -84,7 +108,8 @@ class ReleaseScriptTest {
                 .toArray();
     }
 
-    private String release(String heading, String version, int status) throws IOException, InterruptedException {
+    private String release(String heading, String version, int status, String... options)
+            throws IOException, InterruptedException {
         for (String file : List.of("pom.xml", "extras/bom/pom.xml", "README.md", DEPENDENCIES, UPGRADING)) {
             write("head/" + file, Files.readString(REPOSITORY.resolve(file)));
         }
@@ -94,10 +119,12 @@ class ReleaseScriptTest {
         program("mvn", "cp -R . \"$BUILT\"; exit " + MAVEN_STATUS);
         program("jar", "");
         program("openssl", "");
+        program("gpg", "exit 2");
         Files.copy(REPOSITORY.resolve("release"), root.resolve("release"));
         ProcessBuilder builder = new ProcessBuilder("bash", "release", version)
                 .directory(root.toFile())
                 .redirectErrorStream(true);
+        builder.command().addAll(List.of(options));
         builder.environment().put("PATH", root.resolve("bin") + ":" + System.getenv("PATH"));
         builder.environment().put("BUILT", root.resolve("built").toString());
         Process process = builder.start();

@@ -67,7 +67,7 @@ class VerifyScriptTest {
         write("pom.xml", POM);
         String kinds = Files.readString(root.resolve("verify")).replaceFirst("(?s).*\nkinds=\\(([^)]*)\\).*", "$1");
         write(SOURCE, kinds.replaceAll("(\\S+)", "@Tag(\"sample-$1\")"));
-        for (String program : List.of("etcd", "chromium", "kcat", "weed", "minio", "postgres", "pgbouncer")) {
+        for (String program : List.of("etcd", "chromium", "kcat", "gpg", "weed", "minio", "postgres", "pgbouncer")) {
             program(program, "");
         }
         for (String type : List.of("ext4", "xfs", "btrfs")) {
@@ -301,7 +301,7 @@ class VerifyScriptTest {
     void shouldTestEverythingAfterAChangeOutsideTheModules() throws Exception {
         commitAsLinted();
         run("./verify", "--changed").assertHas(2, "no file has changed");
-        write("testing/watchdog/Shared.java", "");
+        write("testing/support/Shared.java", "");
 
         run("./verify", "--changed").assertHas(0, "all modules are tested");
 
