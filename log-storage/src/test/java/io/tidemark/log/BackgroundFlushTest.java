@@ -576,11 +576,19 @@ class BackgroundFlushTest {
     void shouldFlushAStandaloneLogByDefault() {
         try (Log log = Log.open(root.resolve("standalone"))) {
             final byte[] value = new byte[512 << 10];
-            while (log.sizeBytes() < LogStoreConfig.defaults().flushBytes()) {
+            // Maintenance may flush the very first append by itself, which must not leave too few bytes.
+            log.append(value);
+            log.flush();
+            final long limit = log.sizeBytes() + LogStoreConfig.defaults().flushBytes();
+            while (log.sizeBytes() < limit) {
                 log.append(value);
             }
-            await("a background flush", () -> log.flushedOffset() >= log.logEndOffset());
-            assertEquals(log.logEndOffset(), log.flushedOffset());
+            final long end = log.logEndOffset();
+            await("a background flush", () -> {
+                // An idle log would be flushed when it is parked.
+                log.append(new byte[1]);
+                return log.flushedOffset() >= end;
+            });
         }
     }
 }

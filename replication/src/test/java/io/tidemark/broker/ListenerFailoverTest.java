@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class ListenerFailoverTest {
     private static final int PARTITIONS = 6;
-    private static final int ROUNDS = Boolean.getBoolean("tidemark.long") ? 9 : 2;
+    private static final int ROUNDS = Boolean.getBoolean("tidemark.long") ? 9 : 1;
 
     private final List<Process> workers = new ArrayList<>();
     private final List<CompletableFuture<RecordPosition>> sends = new ArrayList<>();

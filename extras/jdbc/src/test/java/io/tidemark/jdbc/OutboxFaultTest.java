@@ -125,7 +125,6 @@ class OutboxFaultTest {
     }
 
     @Test
-    @Tag("sample-postgres")
     void shouldBillEachCommittedOrderOnce() throws Exception {
         survive(FAULTS);
     }

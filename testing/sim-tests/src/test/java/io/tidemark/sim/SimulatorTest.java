@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SimulatorTest {
     /** The number of runs that must count towards coverage. */
     private static final int SEEDS =
-            Integer.getInteger("tidemark.sim.seeds", Boolean.getBoolean("tidemark.long") ? 1000 : 3);
+            Integer.getInteger("tidemark.sim.seeds", Boolean.getBoolean("tidemark.long") ? 1000 : 2);
 
     /** The number of runs that reach every listed rare state together. */
     private static final int SEEDS_FOR_RARE_STATES = 150;

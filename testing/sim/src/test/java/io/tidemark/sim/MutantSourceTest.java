@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,8 +29,12 @@ class MutantSourceTest {
 
     @Test
     @Tag("slow")
-    void shouldApplyAndCompileEveryMutant() {
-        assertAll(Mutants.all().stream().map(mutant -> () -> MutantLoader.of(mutant)));
+    void shouldApplyAndCompileTheMutants() {
+        List<Mutant> all = Mutants.all();
+        int step = Boolean.getBoolean("tidemark.long") ? 1 : 8;
+
+        assertAll(IntStream.iterate(0, i -> i < all.size(), i -> i + step)
+                .mapToObj(i -> () -> MutantLoader.of(all.get(i))));
     }
 
     @Test

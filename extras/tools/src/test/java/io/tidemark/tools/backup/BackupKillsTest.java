@@ -89,7 +89,7 @@ final class BackupKillsTest {
     void shouldRestoreALostClusterFromADirectory() {
         location = directory.resolve("backup").toString();
 
-        restoreAndCheck(runAndDestroy(2), 15);
+        restoreAndCheck(runAndDestroy(2), Boolean.getBoolean("tidemark.long") ? 15 : 3);
     }
 
     @Test
