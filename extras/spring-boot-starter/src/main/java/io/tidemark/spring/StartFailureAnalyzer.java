@@ -21,7 +21,7 @@ final class StartFailureAnalyzer implements FailureAnalyzer {
 
     private static @Nullable String action(Throwable cause) {
         if (cause instanceof InvalidPropertiesException) {
-            return "Correct the application's tidemark.* properties.";
+            return "Correct the tidemark.* property, the bean or the dependency that the description names.";
         }
         if (cause instanceof BrokersUnreachableException) {
             return "Start a broker, or correct tidemark.client.bootstrap-servers and the client's security settings.";

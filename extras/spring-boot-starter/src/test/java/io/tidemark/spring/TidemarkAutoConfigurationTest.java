@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -99,6 +101,18 @@ final class TidemarkAutoConfigurationTest {
                         () -> config().threading(ThreadingMode.INVOKER).build())
                 .run(context ->
                         assertTrue(context.getStartupFailure().getMessage().contains("does not call Broker.invoke")));
+    }
+
+    @Test
+    void shouldNotBlameOnlyThePropertiesIfJacksonIsMissing() {
+        var codecs = new Codecs(
+                new DefaultListableBeanFactory(), new FilteredClassLoader("com.fasterxml.jackson", "tools.jackson"));
+
+        var analysis = new StartFailureAnalyzer()
+                .analyze(assertThrows(InvalidPropertiesException.class, () -> codecs.encode("a", null, List.of())));
+
+        assertTrue(analysis.getDescription().contains("add Jackson"), analysis::getDescription);
+        assertTrue(analysis.getAction().contains("dependency"), analysis::getAction);
     }
 
     /** As in an ahead-of-time build, the conditions see other properties than the beans do. */
