@@ -75,11 +75,11 @@ class ReleaseScriptTest {
         assertTrue(built("README.md").contains("<version>" + version + "</version>"));
         assertTrue(built("README.md").contains("tidemark-release v" + version + "\n"));
         assertTrue(built("README.md").contains("-Drevision=" + version + " "));
-        assertFalse(built("README.md").contains("(unreleased)"));
         assertFalse(built("pom.xml").contains("<scm") || built("pom.xml").contains("<developers"));
         assertTrue(built(DEPENDENCIES).contains("io.tidemark:tidemark-bom:" + version + "\""));
+        assertTrue(built(DEPENDENCIES).contains("tidemark-" + version + "-cli.tar.gz"));
         for (String page : List.of("README.md", DEPENDENCIES)) {
-            assertFalse(built(page).contains("SNAPSHOT<") || built(page).contains("SNAPSHOT\""), page);
+            assertFalse(built(page).contains("(unreleased)"), page);
         }
         assertEquals(Files.readString(REPOSITORY.resolve(UPGRADING)), built(UPGRADING));
     }

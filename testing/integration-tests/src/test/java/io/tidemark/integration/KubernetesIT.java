@@ -114,7 +114,7 @@ final class KubernetesIT {
                     imageVariables.put(variable[0], variable[1].replace("$PATH", System.getenv("PATH")));
                 }
                 case "ENTRYPOINT" -> entryPoint = words[1].replaceAll("[\\[\\]\"]", "");
-                default -> assertTrue(words[0].matches("FROM|USER"), line);
+                default -> assertTrue(words[0].matches("FROM|USER|#"), line);
             }
         }
     }

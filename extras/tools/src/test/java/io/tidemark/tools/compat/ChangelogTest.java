@@ -40,7 +40,10 @@ final class ChangelogTest {
         assertEquals(List.of(number), find("newest release, ([\\d.]+),", readme));
         assertEquals(List.of(commit), find("git worktree add \\S+ (\\w+)", readme));
         assertEquals(List.of(version, version), find("-D(?:revision|tidemark\\.release)=(\\S+)", readme));
-        assertEquals(List.of(version), find("tidemark-[a-z-]+</artifactId>\\s*<version>([^<]+)", readme));
+        String pages = readme + read("docs/guide/dependencies.md") + read("docs/guide/junit.md");
+        assertEquals(
+                Set.of(version),
+                Set.copyOf(find("tidemark(?:-[a-z-]+</artifactId>[\\s+]*<version>|-bom:|-)(\\d[\\d.]+)", pages)));
     }
 
     @ParameterizedTest
