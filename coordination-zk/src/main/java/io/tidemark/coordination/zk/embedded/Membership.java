@@ -218,7 +218,8 @@ final class Membership {
             unreachable = missing;
             running.greetNow();
         }
-        if (hasData() && (hasQuorum || running.isElecting())) {
+        boolean isJoining = !hasQuorum && !running.isElecting();
+        if (hasData() && !isJoining) {
             deriveId(running);
         }
         Standing standing = standing();
@@ -242,7 +243,8 @@ final class Membership {
             return false;
         }
         String conflict = hasQuorum ? standing.displacement() : standing.fatalConflict();
-        if (conflict != null) {
+        // A joining member cannot derive its id, so it may take its own ensemble for another one.
+        if (conflict != null && !isJoining) {
             throw new CoordinationException(conflict);
         }
         if (hasQuorum) {

@@ -25,6 +25,11 @@ class EnsembleModelTest {
         }
     }
 
+    @Test
+    void shouldKeepALeaderWhoseFollowersLearnTheEnsemblesIdDuringItsElection() {
+        run(489_655_696_445L, Mutant.NONE);
+    }
+
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Sampled(every = 4)
