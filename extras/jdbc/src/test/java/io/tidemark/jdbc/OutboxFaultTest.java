@@ -186,14 +186,13 @@ class OutboxFaultTest {
     private void signalShop(String fault) throws Exception {
         Files.createFile(directory.resolve(fault));
         if (fault.endsWith("committed")) {
-            // Only a new relay takes this step.
-            shops.remove(0).destroyForcibly();
-            startShop();
+            // Only a new relay takes this step, and only the relay reads.
+            signalShop("KILL read");
         }
-        Predicate<Process> isHit = shop -> Files.exists(directory.resolve("hit-" + shop.pid()));
+        Predicate<Process> isHit = shop -> Files.exists(Shop.hit(directory, fault, shop.pid()));
         await(true, () -> shops.stream().anyMatch(isHit));
         Process victim = shops.stream().filter(isHit).findFirst().orElseThrow();
-        Files.delete(directory.resolve("hit-" + victim.pid()));
+        Files.delete(Shop.hit(directory, fault, victim.pid()));
         if (fault.startsWith("KILL")) {
             shops.remove(victim);
             startShop();

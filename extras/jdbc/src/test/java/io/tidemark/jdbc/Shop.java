@@ -73,12 +73,17 @@ final class Shop {
     /** The process that deletes the request carries it out. */
     private static void signalIfAsked(Path directory, String step) throws Exception {
         for (String signal : List.of("KILL", "STOP")) {
-            if (directory.resolve(signal + " " + step).toFile().delete()) {
-                Files.createFile(
-                        directory.resolve("hit-" + ProcessHandle.current().pid()));
+            String fault = signal + " " + step;
+            if (directory.resolve(fault).toFile().delete()) {
+                Files.createFile(hit(directory, fault, ProcessHandle.current().pid()));
                 signal(signal, Stream.of(ProcessHandle.current()));
             }
         }
+    }
+
+    /** Returns the file by which a process reports that it has carried out a request. */
+    static Path hit(Path directory, String fault, long pid) {
+        return directory.resolve(fault + " in " + pid);
     }
 
     static void signal(String signal, Stream<ProcessHandle> processes) throws Exception {
