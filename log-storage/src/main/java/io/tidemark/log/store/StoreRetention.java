@@ -13,6 +13,8 @@ import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.Warnings;
+import io.tidemark.log.segment.LogView;
+import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStartChange;
 import io.tidemark.log.state.SizeLimit;
@@ -337,12 +339,33 @@ public final class StoreRetention {
                 deleteDue();
             }
             return due.size();
-        } catch (final NoSpaceException | NoDescriptorException e) {
+        } catch (final NoSpaceException e) {
+            return deleteWholeSegments();
+        } catch (final NoDescriptorException e) {
             // The requests stay scheduled.
             return 0;
         } finally {
             due.clear();
         }
+    }
+
+    /**
+     * Frees space for the checkpoint of the scheduled starts. Each log start stays below the requested one, so that the
+     * request stays scheduled, and nobody takes it for durable.
+     */
+    private int deleteWholeSegments() {
+        final Map<OpenLog, LogStartChange> requests = new LinkedHashMap<>(due);
+        due.clear();
+        requests.forEach((log, request) -> {
+            final LogSegments segments = log.owners().segments();
+            final LogView view = segments.view();
+            final int dropped = view.floor(request.startOffset() - 1);
+            if (dropped > 0) {
+                due.put(log, segments.startChange(view.segment(dropped).baseOffset(), request.truncations()));
+            }
+        });
+        offsets.raiseLogStartsLater(due.values());
+        return deleteDue();
     }
 
     private void prepareScheduled(OpenLog log) {
