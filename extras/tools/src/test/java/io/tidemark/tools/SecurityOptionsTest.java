@@ -69,6 +69,8 @@ class SecurityOptionsTest {
             group describe: g
             group delete: g
             group reset-offsets: g --to beginning
+            backup run: DIR/backup
+            backup restore: DIR/backup
             dead-letters list: t
             dead-letters resend: t
             transaction describe: x

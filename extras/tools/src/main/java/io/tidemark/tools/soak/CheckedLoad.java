@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -38,6 +39,7 @@ final class CheckedLoad implements AutoCloseable {
     private final Worker sender = Worker.named("soak-producer");
     private final Worker reader = Worker.named("soak-consumer");
     private final List<Worker.Task<?>> tasks = new CopyOnWriteArrayList<>();
+    private final Object sendLock = new Object();
     private volatile boolean isStopped;
 
     /** A deliberate error, to show that the checks detect it. */
@@ -110,10 +112,24 @@ final class CheckedLoad implements AutoCloseable {
             int producer = (int) (tick % producers.size());
             for (; !isStopped && sent < tick * TICK.toMillis() * recordsPerSecond / 1_000; sent++) {
                 int partition = (int) (sent % PARTITIONS);
-                send(producer, partition, history.onSend(producer, partition));
+                synchronized (sendLock) {
+                    send(producer, partition, history.onSend(producer, partition));
+                }
             }
             Machine.delay(TICK);
         }
+    }
+
+    /** Runs a step while no record is in flight. */
+    <T> T whileIdle(Supplier<T> step) {
+        synchronized (sendLock) {
+            awaitSends();
+            return step.get();
+        }
+    }
+
+    private void awaitSends() {
+        Machine.await("all sends to complete", Server.TIMEOUT, () -> history.pending() == 0, this::progress);
     }
 
     private void send(int producer, int partition, long id) {
@@ -158,7 +174,7 @@ final class CheckedLoad implements AutoCloseable {
     ClientHistory.Findings finish() {
         isStopped = true;
         tasks.forEach(task -> task.await(Server.TIMEOUT));
-        Machine.await("all sends to complete", Server.TIMEOUT, () -> history.pending() == 0, this::progress);
+        awaitSends();
         List<Consumer> second = openConsumers();
         second.forEach(Consumer::seekToEnd);
         long[] ends = positions(second);

@@ -121,8 +121,9 @@ class PostgresClusterTest {
     void shouldRepairThePromotedStandbyThatLacksCommitsWhenBothBrokersRun() throws IOException {
         startWithStandby("async");
         startCluster(2, 1);
-        // Paused, so that it writes no checkpoint that the standby lacks.
-        TemporaryChange pause = brokers.get(2).process().pause();
+        // Paused, so that it writes no checkpoint that the standby lacks. If it had records that broker 1 lacks, the
+        // repair would need consent (R39).
+        TemporaryChange pause = load.whileIdle(brokers.get(2).process()::pause);
         String written = sql(primary, "SELECT pg_current_wal_lsn()");
         await(
                 "the standby",

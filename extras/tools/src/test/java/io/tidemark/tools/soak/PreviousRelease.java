@@ -34,7 +34,8 @@ final class PreviousRelease {
         }
     }
 
-    private static Path build() throws IOException, InterruptedException {
+    /** Synchronized, because the tests of several classes run at once. */
+    private static synchronized Path build() throws IOException, InterruptedException {
         Path root = Path.of("target", "release-" + COMMIT).toAbsolutePath();
         Path done = root.resolve("built");
         if (Files.exists(done)) {
