@@ -231,6 +231,10 @@ final class EnsembleModel {
         if (lists.keySet().stream().noneMatch(known -> known.origin == directory.origin)) {
             lists.put(version, list);
         }
+        // A copy from before the first write has no id, so it takes any ensemble's list (R29). It has nothing to lose.
+        if (directory.log.isEmpty() && !list.equals(lists.get(version)) && lists.containsValue(list)) {
+            return;
+        }
         check(list.equals(lists.get(version)), () -> "a member stores a list that is not committed: " + list);
         if (!directory.identity.isRemoved()) {
             holders.computeIfAbsent(version, none -> new HashSet<>())
