@@ -429,17 +429,19 @@ final class PackagingIT {
         assertTrue(version.contains("\ncommit "), version);
     }
 
-    /** Recording the archive runs the demo. */
+    /** Recording the archive runs the demo. JDK 17 archives no classes of a jar that has a space in its path. */
     @Test
     @Tag("long")
     void shouldUseAClassArchiveAndIgnoreAStaleOneSilently() throws Exception {
-        Path home = cli.toRealPath().getParent().getParent();
-        List<String> version = List.of(cli.toString(), "--version");
-        List<String> loads = List.of("env", "TIDEMARK_OPTS=-Xlog:class+load", cli.toString(), "--version");
+        Path home = directory.resolve("archived");
+        run(List.of("cp", "-R", cli.toRealPath().getParent().getParent().toString(), home.toString()));
+        String launcher = home.resolve("bin/tidemark").toString();
+        List<String> version = List.of(launcher, "--version");
+        List<String> loads = List.of("env", "TIDEMARK_OPTS=-Xlog:class+load", launcher, "--version");
         String archived = "io.tidemark.tools.Tidemark source: shared objects file";
         String expected = run(version);
 
-        run(List.of(cli.toString(), "--archive-classes"));
+        run(List.of(launcher, "--archive-classes"));
         assertTrue(run(loads).contains(archived));
         assertEquals(expected, run(version));
 

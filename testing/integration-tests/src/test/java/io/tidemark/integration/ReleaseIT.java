@@ -40,6 +40,7 @@ final class ReleaseIT {
     private static final String URL = "https://example.org/tidemark";
     private static final String NAME = "Example & Co.";
     private static final String EMAIL = "maintainer@example.org";
+    private static final String COMMIT_DATE = "2026-01-01T00:00:00Z";
 
     private static final String COMMIT = """
             git init -q . && git --work-tree="$ROOT" add -A && git checkout -q -- .
@@ -202,6 +203,9 @@ final class ReleaseIT {
         // Under a Git hook, these would name the developer's repository.
         environment.keySet().removeIf(variable -> variable.startsWith("GIT_"));
         environment.putAll(Map.of("VERSION", VERSION, "URL", URL, "NAME", NAME, "EMAIL", EMAIL));
+        // The distribution names its commit, so both clones need the same one.
+        environment.put("GIT_AUTHOR_DATE", COMMIT_DATE);
+        environment.put("GIT_COMMITTER_DATE", COMMIT_DATE);
         environment.put("ROOT", ROOT.toString());
         environment.put("BUILT", System.getProperty("tidemark.version"));
         environment.put("GNUPGHOME", directory.resolve(name + ".keys").toString());
