@@ -86,7 +86,10 @@ final class CommitRules {
                                 + ", " + mirror.text(view));
             }
             int epoch = elected != null ? elected.leaderEpoch() : leads ? view.leaderEpoch() : mirror.epoch;
-            justify(model, epoch, mirror, view);
+            // A new leader keeps its stored high watermark, which an earlier commit has justified.
+            if (!(leads && entered && model.isRegained(mirror, highWatermark))) {
+                justify(model, epoch, mirror, view);
+            }
             model.commit(mirror, highWatermark, epoch);
             oracle.checkCandidates(model);
         }

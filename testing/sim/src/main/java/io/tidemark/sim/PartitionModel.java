@@ -51,6 +51,12 @@ final class PartitionModel {
     /** The latest epoch that started with an unclean election. */
     private int lossEpoch = -1;
 
+    /** The committed batches that unclean elections have discarded. */
+    private final List<SeenBatch> lostBatches = new ArrayList<>();
+
+    /** The leader epoch that the latest repair of the metadata has stored. */
+    int repairEpoch = -1;
+
     private record Fetch(int epoch, long offset) {}
 
     private record Place(int epoch, long base) {}
@@ -207,7 +213,9 @@ final class PartitionModel {
                 i++) {
             place++;
         }
-        committed.subList(place, committed.size()).clear();
+        List<SeenBatch> discarded = committed.subList(place, committed.size());
+        lostBatches.addAll(discarded);
+        discarded.clear();
         long end = committedEnd();
         List<Long> gone = ids.subList((int) end, ids.size());
         for (int i = 0; i < gone.size(); i++) {
@@ -218,6 +226,17 @@ final class PartitionModel {
         gone.clear();
         shownEnd = Math.min(shownEnd, end);
         return end;
+    }
+
+    /**
+     * Returns whether a repair has brought back every record from the committed end up to an offset. A repair chooses
+     * the log that loses the fewest records (R39), so it can undo an unclean election whose leader committed nothing.
+     */
+    boolean isRegained(Mirror mirror, long toOffset) {
+        return repairEpoch > lossEpoch
+                && mirror.batches.stream()
+                        .filter(batch -> batch.next() > committedEnd() && batch.base() < toOffset)
+                        .allMatch(batch -> lostBatches.stream().anyMatch(batch::isSameAs));
     }
 
     /** The model keeps the batch, but no consumer has to read its records. */

@@ -237,6 +237,7 @@ final class RepairRules {
         cluster.world().trace().line("partition " + model.partition + ": " + next);
         boolean wasComplete = !model.awaitsLoss();
         SeenRecord before = Objects.requireNonNull(model.store(next));
+        model.repairEpoch = next.leaderEpoch();
         boolean wasLed = before.leader().broker() >= 0;
         if (wasLed
                 && (next.leaderEpoch() <= before.leaderEpoch() || next.partitionEpoch() <= before.partitionEpoch())) {
