@@ -7,6 +7,7 @@ import io.tidemark.coordination.zk.embedded.Identity.Copy;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -88,7 +89,7 @@ final class Membership {
     /** Runs when the peer has loaded its data, and before it listens. */
     void attach(Peer started) {
         peer = started;
-        deriveId(started);
+        deriveId(started, contacts.recent());
     }
 
     void detach() {
@@ -219,10 +220,12 @@ final class Membership {
             running.greetNow();
         }
         boolean isJoining = !hasQuorum && !running.isElecting();
-        if (hasData() && !isJoining) {
-            deriveId(running);
+        // Read once, because a greeting that has not been used to derive the id would look like another ensemble's.
+        Map<String, Greeting> heard = contacts.recent();
+        if (!isJoining) {
+            deriveId(running, heard);
         }
-        Standing standing = standing();
+        Standing standing = new Standing(greeting(), heard);
         Roster committed = running.committedChange(uri.chroot(), standing.own().identity());
         if (committed != null && adopt(running, committed)) {
             return !identity.isRemoved();
@@ -348,7 +351,7 @@ final class Membership {
     }
 
     /** An uncommitted first write may be replaced, and its id would then make the member a stranger to the others. */
-    private void deriveId(Peer running) {
+    private void deriveId(Peer running, Map<String, Greeting> heard) {
         if (!hasData() || !identity.ensemble().isEmpty() || !derivedId.isEmpty()) {
             return;
         }
@@ -356,8 +359,7 @@ final class Membership {
         String id = running.ensembleId();
         if ((wasServing && running.committedZxid() > 0)
                 || predatesIdentities
-                || contacts.recent().values().stream()
-                        .anyMatch(other -> other.ensemble().equals(id))) {
+                || heard.values().stream().anyMatch(other -> other.ensemble().equals(id))) {
             derivedId = id;
         }
     }
