@@ -20,7 +20,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.ShrinkingMode;
-import org.junit.jupiter.api.Tag;
+import net.jqwik.api.Tag;
 
 /**
  * Compares a log with a list under random operations, restarts and power failures. jqwik shrinks and prints a failing
@@ -83,7 +83,7 @@ class LogAgainstModelTest {
 
     // D-01, D-08, D-09, D-11, ST-01, ST-05, ST-39.
     @Property(tries = 120, seed = "20261201", shrinking = ShrinkingMode.BOUNDED)
-    @net.jqwik.api.Tag("slow")
+    @Tag("slow")
     void shouldDoWhatAListDoes(@ForAll("operations") List<Operation> operations) throws IOException {
         final Path directory = MemoryDisk.createDirectory();
         try (ModelledLog log = new ModelledLog(directory)) {
@@ -129,7 +129,7 @@ class LogAgainstModelTest {
     }
 
     @Property(tries = 20, seed = "20261202")
-    @net.jqwik.api.Tag("slow")
+    @Tag("slow")
     void shouldReadAtEveryEdge(@ForAll("operations") List<Operation> operations) throws IOException {
         final Path directory = MemoryDisk.createDirectory();
         try (ModelledLog log = new ModelledLog(directory)) {
