@@ -351,7 +351,7 @@ public final class StoreRetention {
 
     /**
      * Frees space for the checkpoint of the scheduled starts. Each log start stays below the requested one, so that the
-     * request stays scheduled, and nobody takes it for durable.
+     * request stays scheduled, and the client waits until the checkpoint has it.
      */
     private int deleteWholeSegments() {
         final Map<OpenLog, LogStartChange> requests = new LinkedHashMap<>(due);
