@@ -246,8 +246,8 @@ final class Membership {
             return false;
         }
         String conflict = hasQuorum ? standing.displacement() : standing.fatalConflict();
-        // A joining member cannot derive its id, so it may take its own ensemble for another one.
-        if (conflict != null && !isJoining) {
+        // A joining member cannot derive its id. Without one, it may take its own ensemble for another one.
+        if (conflict != null && !(isJoining && standing.own().ensemble().isEmpty())) {
             throw new CoordinationException(conflict);
         }
         if (hasQuorum) {
