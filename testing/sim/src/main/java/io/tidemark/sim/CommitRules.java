@@ -87,7 +87,8 @@ final class CommitRules {
             }
             int epoch = elected != null ? elected.leaderEpoch() : leads ? view.leaderEpoch() : mirror.epoch;
             // A new leader keeps its stored high watermark, which an earlier commit has justified.
-            if (!(leads && entered && model.isRegained(mirror, highWatermark))) {
+            boolean isStored = leads && entered && highWatermark <= mirror.highWatermarkMax;
+            if (!(isStored && model.isRegained(mirror, highWatermark))) {
                 justify(model, epoch, mirror, view);
             }
             model.commit(mirror, highWatermark, epoch);
@@ -109,6 +110,7 @@ final class CommitRules {
         mirror.partitionEpoch = view.partitionEpoch();
         mirror.incarnation = view.incarnation();
         mirror.highWatermark = highWatermark;
+        mirror.highWatermarkMax = Math.max(mirror.highWatermarkMax, highWatermark);
         handovers.check(model);
     }
 

@@ -56,6 +56,8 @@ final class Mirror {
 
     long incarnation = -1;
     long highWatermark;
+    /** The highest high watermark of any process of this broker, which bounds the stored one. */
+    long highWatermarkMax;
 
     Mirror(SimBroker broker, int partition) {
         this.broker = broker.id;
