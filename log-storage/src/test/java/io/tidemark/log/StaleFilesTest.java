@@ -122,6 +122,13 @@ class StaleFilesTest {
         }
     }
 
+    /** A copy shows that it has kept the times only if it is made a few clock ticks after the log was created. */
+    private static void awaitLaterTick(Path backup) throws IOException {
+        final Path id = LogFile.PARTITION_METADATA.in(backup.resolve("log-0"));
+        final long createdMs = Files.getLastModifiedTime(id).toMillis();
+        Archives.await(() -> System.currentTimeMillis() > createdMs + 30);
+    }
+
     private void assertHolds(Content expected, Path backup, String what) throws Exception {
         final String files = Directories.describe(backup);
         final String where =
@@ -139,6 +146,7 @@ class StaleFilesTest {
         }
         assertEquals(List.of(), Log.verify(backup).problems(), "verify, " + where);
         assertEquals(files, Directories.describe(backup));
+        awaitLaterTick(backup);
         for (final boolean isSalvaged : new boolean[] {false, true}) {
             final Path copy = root.resolve("copy-" + copies++);
             copyOver(backup, copy);
