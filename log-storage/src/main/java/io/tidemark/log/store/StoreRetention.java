@@ -351,7 +351,7 @@ public final class StoreRetention {
 
     /**
      * Frees space for the checkpoint of the scheduled starts. Each log start stays below the requested one, so that the
-     * request stays scheduled, and the client waits until the checkpoint has it.
+     * request stays scheduled, and its client waits until the checkpoint has it. R36 has the limit for lower requests.
      */
     private int deleteWholeSegments() {
         final Map<OpenLog, LogStartChange> requests = new LinkedHashMap<>(due);
