@@ -13,6 +13,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.testing.MemoryDisk;
 import io.tidemark.testing.Sampled;
+import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -126,7 +127,7 @@ class StaleFilesTest {
     private static void awaitLaterTick(Path backup) throws IOException {
         final Path id = LogFile.PARTITION_METADATA.in(backup.resolve("log-0"));
         final long createdMs = Files.getLastModifiedTime(id).toMillis();
-        Archives.await(() -> System.currentTimeMillis() > createdMs + 30);
+        TestDeadline.await("a later tick", () -> System.currentTimeMillis() > createdMs + 30);
     }
 
     private void assertHolds(Content expected, Path backup, String what) throws Exception {
