@@ -82,11 +82,11 @@ class ListenerUpgradeTest {
             awaitRecovery(client, false);
             ports.keySet().forEach(id -> replace(client, id, current, id == FaultPlan.NODES));
             ports.keySet().forEach(id -> replace(client, id, current, true));
-            hosts.get(client.admin().describeConsumerGroup(EXACTLY_ONCE).coordinator())
-                    .kill();
+            int coordinator = client.admin().describeConsumerGroup(EXACTLY_ONCE).coordinator();
+            hosts.get(coordinator).kill();
             // The killed coordinator returns first.
             List<Integer> order = new ArrayList<>();
-            hosts.forEach((id, host) -> order.add(host.isAlive() ? order.size() : 0, id));
+            hosts.keySet().forEach(id -> order.add(id == coordinator ? 0 : order.size(), id));
             order.forEach(id -> replace(client, id, previous, false));
 
             load.shutdown();
