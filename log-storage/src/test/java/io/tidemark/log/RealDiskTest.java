@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests on a real file system, each in a child JVM that must not crash. */
 @Tag("slow")
@@ -114,10 +116,13 @@ class RealDiskTest {
 
     // D-12, D-04: after an external truncation, readers, scrubber and appender get an exception that names the log,
     // and the next open detects the corruption or the shorter log.
-    @Test
+    // Compiled code continues after a fault, and the JVM throws later.
+    @ParameterizedTest
+    @ValueSource(strings = {"-Xmixed", "-Xcomp -XX:TieredStopAtLevel=1"})
     @Tag("both-modes")
-    void shouldSurviveExternalTruncation() throws IOException, InterruptedException {
-        try (ForkedJvm jvm = start("cut", root)) {
+    void shouldSurviveExternalTruncation(String options) throws IOException, InterruptedException {
+        final List<String> before = List.of("env", "JDK_JAVA_OPTIONS=" + options);
+        try (ForkedJvm jvm = ForkedJvm.start(before, root, RealDiskMain.class, List.of("cut", root.toString()))) {
             final String text = jvm.awaitSuccess();
             for (final String who : List.of(
                     "running reader",

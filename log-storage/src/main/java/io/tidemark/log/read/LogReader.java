@@ -384,11 +384,13 @@ public final class LogReader {
                 while (at < end) {
                     wrap(batch, slice, at, end);
                     if (batch.baseOffset() >= toOffset) {
+                        ReadPages.raisePendingFault();
                         return;
                     }
                     call(handler, batch, slice, at);
                     at += batch.sizeInBytes();
                 }
+                ReadPages.raisePendingFault();
                 next.set(slice.nextOffset());
             }
         } catch (final InternalError e) {

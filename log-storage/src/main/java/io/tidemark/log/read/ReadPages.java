@@ -144,7 +144,11 @@ public final class ReadPages {
             sum += buffer.getByte((int) at);
         }
         sink = sum + buffer.getByte(from + length - 1);
-        // The JVM raises a fault's InternalError at its next runtime call, and this allocation always is one.
-        sink = new byte[length & 1][0].length;
+        raisePendingFault();
+    }
+
+    /** The JVM raises a fault's {@link InternalError} at its next runtime call, and this allocation always is one. */
+    static void raisePendingFault() {
+        sink = new byte[sink & 1][0].length;
     }
 }
