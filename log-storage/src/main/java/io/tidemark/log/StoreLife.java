@@ -47,7 +47,7 @@ public final class StoreLife {
      * until then no release before the given one may be started on the directory.
      *
      * @param dir the data directory
-     * @param release one of {@code 0.1} to {@code 0.7}, also in the forms {@code 0.4.0} and {@code v0.4.0}
+     * @param release one of {@code 0.1} to {@code 0.8}, also in the forms {@code 0.4.0} and {@code v0.4.0}
      * @return the features of the directory
      * @throws UnsupportedFormatException if that release does not know one of them; nothing is changed
      * @throws StorageException if the directory is in use, missing or corrupt

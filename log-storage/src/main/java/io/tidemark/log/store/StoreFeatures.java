@@ -18,7 +18,8 @@ import java.util.Set;
 
 /** Derives the features of a data directory from its logs, and hands the directory to an earlier release. */
 public final class StoreFeatures {
-    private static final List<String> EARLIER_RELEASES = List.of("0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7");
+    private static final List<String> EARLIER_RELEASES =
+            List.of("0.1", "0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8");
 
     /** The releases before this one cannot read a list of features, and reject every directory that has one. */
     private static final int FIRST_WITH_FEATURE_LIST = EARLIER_RELEASES.indexOf("0.5");
