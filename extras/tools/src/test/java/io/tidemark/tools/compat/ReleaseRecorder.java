@@ -14,18 +14,20 @@ import java.util.stream.Stream;
 /** Writes the files that the tests of this package compare against. Run it with the jars of a release. */
 final class ReleaseRecorder {
     private static final String CHILD = "--child";
-    private static final List<String> TEXT_FILES = List.of("api", "names", "frames", "reconcile", "configurations");
+    private static final List<String> TEXT_FILES =
+            List.of("api", "names", "frames", "reconcile", "marks", "configurations");
     private static final List<String> CLUSTERS = List.of("clean", "killed", "zookeeper");
     private static final List<String> FILES = Stream.of(
                     TEXT_FILES,
                     CLUSTERS,
                     List.of("access", "standalone", "settings", "named", "archive", "history", "backups", "features"),
                     List.of("embedded", "members", "transactions", "digests", "dead-letters", "postgres"),
-                    List.of("sessions", "repair", "retention", "held", "incremental", "retries", "outbox"))
+                    List.of("sessions", "repair", "retention", "held", "incremental", "retries", "outbox"),
+                    List.of("cluster-backup", "native-groups", "outbox-ids"))
             .flatMap(List::stream)
             .toList();
     private static final List<String> KILLED =
-            List.of("killed", "settings", "named", "archive", "transactions", "incremental");
+            List.of("killed", "settings", "named", "archive", "transactions", "incremental", "native-groups");
 
     private ReleaseRecorder() {}
 
@@ -50,6 +52,7 @@ final class ReleaseRecorder {
                 if (CLUSTERS.contains(name)) {
                     listEntries(directory, name);
                 }
+                clearReserves(directory);
                 zip(directory, output.resolve(name + ".zip"));
             }
         }
@@ -63,6 +66,7 @@ final class ReleaseRecorder {
             case "frames" -> Files.write(directory.resolve("frames.txt"), SampleFrames.everyMessage());
             case "reconcile" ->
                 Files.write(directory.resolve("reconcile.txt"), List.of(SampleFrames.frame(SampleFrames.reconcile())));
+            case "marks" -> Files.write(directory.resolve("marks.txt"), SampleMarks.frames());
             case "configurations" ->
                 Files.writeString(directory.resolve("configurations.txt"), SampleConfigurations.record());
             case "clean", "killed", "zookeeper" ->
@@ -74,6 +78,9 @@ final class ReleaseRecorder {
             case "incremental" -> SampleIncrementalGroup.write(directory);
             case "retries" -> SampleRetries.write(directory);
             case "outbox" -> SampleOutbox.write(directory, scratch);
+            case "outbox-ids" -> SampleOutboxIds.write(directory, scratch);
+            case "native-groups" -> SampleNativeGroups.write(directory);
+            case "cluster-backup" -> SampleClusterBackup.write(directory, scratch);
             case "retention" -> SampleRetention.write(directory);
             case "access" -> SampleAccess.write(directory, scratch);
             case "standalone" -> SampleStandalone.write(directory);
@@ -128,6 +135,17 @@ final class ReleaseRecorder {
         }
     }
 
+    /** A reserve has up to 512 KiB of random bytes that nothing reads. Zeros keep its size, and the archive small. */
+    private static void clearReserves(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.toList()) {
+                if (file.getParent().endsWith("tidemark.reserve")) {
+                    Files.write(file, new byte[Math.toIntExact(Files.size(file))]);
+                }
+            }
+        }
+    }
+
     private static void zip(Path directory, Path archive) {
         assertEquals(
                 0,
@@ -143,7 +161,7 @@ final class ReleaseRecorder {
             Client client = cluster.start();
             SampleCluster.createTopics(client);
             count += SampleCluster.produce(client);
-            SampleTable.write(client);
+            SampleTable.write(client, 3);
             SampleGroups.write(client);
         }
         try (SampleCluster cluster = opener.call()) {

@@ -17,7 +17,8 @@ enum ReleasedFiles {
     FOURTH("3d9007b3"),
     FIFTH("a8016c0d"),
     SIXTH("e42eb1bf"),
-    SEVENTH("6178acfc");
+    SEVENTH("6178acfc"),
+    EIGHTH("321b01bc");
 
     static final ReleasedFiles NEWEST = values()[values().length - 1];
 

@@ -3,6 +3,8 @@ package io.tidemark.tools.compat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.broker.Broker;
+import io.tidemark.client.Client;
+import io.tidemark.client.Consumer;
 import io.tidemark.client.Listener;
 import io.tidemark.coordination.Await;
 import java.io.IOException;
@@ -19,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The groups of {@link SampleIncrementalGroup} and {@link SampleRetries} continue where a release has left them. */
+/**
+ * The groups of {@link SampleIncrementalGroup}, {@link SampleNativeGroups} and {@link SampleRetries} continue where a
+ * release has left them.
+ */
 @Tag("slow")
 @Timeout(180)
 class ReleasedGroupsTest {
@@ -38,6 +43,33 @@ class ReleasedGroupsTest {
             try (KafkaConsumer<String, String> member = SampleIncrementalGroup.staticMember(broker)) {
                 Await.until(() -> "a record", () -> {
                     member.poll(Duration.ofMillis(10)).forEach(record -> values.add(record.value()));
+                    return !values.isEmpty();
+                });
+            }
+            assertEquals(expected("next.txt"), values);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "EIGHTH")
+    void shouldAssignOnlyForTheNativeMembersThatAllowedIt(ReleasedFiles release) throws IOException {
+        release.extract("native-groups", directory);
+        try (Broker broker = SampleBroker.start(directory)) {
+            Client client = broker.client();
+            assertEquals(expected("groups.txt"), SampleGroups.describe(client));
+            // A group with a classic record becomes incremental at the coordinator's next check.
+            List<String> members = expected("members.txt");
+            Await.until(
+                    () -> members + ", got " + SampleNativeGroups.describe(client),
+                    () -> members.equals(SampleNativeGroups.describe(client)));
+
+            // The other member does not poll, so a rebalance of the whole group would not end.
+            List<String> values = new ArrayList<>();
+            try (Consumer member = SampleNativeGroups.member(
+                    client, SampleNativeGroups.GROWN, SampleNativeGroups.Callbacks.INCREMENTAL)) {
+                Await.until(() -> "a record", () -> {
+                    member.poll(Duration.ofMillis(10))
+                            .forEach(record -> values.add(SampleCluster.text(record.value())));
                     return !values.isEmpty();
                 });
             }

@@ -1,6 +1,7 @@
 package io.tidemark.tools.compat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,6 +11,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.tools.CommandRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -65,6 +67,27 @@ class ReleasedLogsTest {
             for (int open = 0; open < 2; open++) {
                 assertEquals(expected(sample), describeNamedLogs(directory.resolve(sample)), sample);
             }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "EIGHTH")
+    void shouldTakeOverTheReserveOfALogStore(ReleasedFiles release) throws IOException {
+        release.extract("named", directory);
+        Path data = directory.resolve("closed");
+        assertEquals(512 << 10, reserveBytes(data));
+
+        CommandRun verify = CommandRun.of("log", "verify", data.toString());
+        describeNamedLogs(data);
+
+        assertEquals(0, verify.exitCode(), verify::describe);
+        assertFalse(verify.out().contains("tidemark.reserve"), verify::describe);
+        assertEquals(512 << 10, reserveBytes(data));
+    }
+
+    private static long reserveBytes(Path data) throws IOException {
+        try (Stream<Path> files = Files.list(data.resolve("tidemark.reserve"))) {
+            return files.mapToLong(file -> file.toFile().length()).sum();
         }
     }
 

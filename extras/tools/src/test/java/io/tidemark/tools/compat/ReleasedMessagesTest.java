@@ -5,13 +5,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.metadata.MetadataJson;
+import io.tidemark.wire.GroupRequest.Join;
 import io.tidemark.wire.GroupRequest.Reconcile;
+import io.tidemark.wire.ReplicaNotice;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +30,7 @@ class ReleasedMessagesTest {
     Path directory;
 
     @ParameterizedTest
-    @CsvSource({"FIRST,22", "SECOND,29", "THIRD,31", "FOURTH,34", "FIFTH,34", "SIXTH,34", "SEVENTH,34"})
+    @CsvSource({"FIRST,22", "SECOND,29", "THIRD,31", "FOURTH,34", "FIFTH,34", "SIXTH,34", "SEVENTH,34", "EIGHTH,34"})
     void shouldDecodeEveryMessage(ReleasedFiles release, int messages) throws Exception {
         List<String> lines = release.lines("frames.txt");
         assertEquals(messages, lines.size());
@@ -45,6 +49,23 @@ class ReleasedMessagesTest {
         String today = SampleFrames.frame(SampleFrames.reconcile());
 
         assertEquals(today, SampleFrames.frame(assertInstanceOf(Reconcile.class, SampleFrames.groupRequest(frame))));
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "EIGHTH")
+    void shouldKeepTheMarksWithinOlderFields(ReleasedFiles release) throws IOException {
+        List<String> frames = release.lines("marks.txt");
+
+        for (int i = 0; i < SampleMarks.SUBSCRIPTIONS.size(); i++) {
+            Join join = assertInstanceOf(Join.class, SampleFrames.groupRequest(frames.get(i)));
+            assertEquals(
+                    SampleFrames.frame(SampleMarks.join(SampleMarks.SUBSCRIPTIONS.get(i))), SampleFrames.frame(join));
+        }
+        assertTrue(SampleFrames.groupReply(frames.get(3)).hasMemberDetails());
+        Map<String, Long> counters = SampleFrames.counters(frames.get(4));
+        for (ReplicaNotice notice : SampleMarks.NOTICES) {
+            assertEquals(List.of(notice), ReplicaNotice.decode(notice.kind(), notice.broker(), counters));
+        }
     }
 
     @ParameterizedTest

@@ -6,6 +6,7 @@ import io.tidemark.coordination.Await;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.GroupCodec;
+import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Reconcile;
 import io.tidemark.wire.MessageReader;
@@ -18,8 +19,10 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -73,6 +76,26 @@ final class SampleFrames {
         DirectBuffer buffer = Buffers.wrap(HEX.parseHex(frame));
         return GroupCodec.decode(
                 new MessageReader().groupRequest(buffer, FrameDescriptor.HEADER_OFFSET, headerLength(frame)));
+    }
+
+    static GroupReply groupReply(String frame) {
+        DirectBuffer buffer = Buffers.wrap(HEX.parseHex(frame));
+        return GroupCodec.decode(
+                new MessageReader().groupReply(buffer, FrameDescriptor.HEADER_OFFSET, headerLength(frame)));
+    }
+
+    /** Returns the counters in a DescribeBroker reply. */
+    static Map<String, Long> counters(String frame) {
+        DirectBuffer buffer = Buffers.wrap(HEX.parseHex(frame));
+        Map<String, Long> counters = new HashMap<>();
+        new MessageReader()
+                .describeBrokerReply(buffer, FrameDescriptor.HEADER_OFFSET, headerLength(frame))
+                .counters()
+                .forEach(counter -> {
+                    long value = counter.value();
+                    counters.put(counter.name(), value);
+                });
+        return counters;
     }
 
     /** Gives every field a random value of its full width, and every group two entries. */
@@ -129,7 +152,7 @@ final class SampleFrames {
         return frame(writer, "");
     }
 
-    private static String frame(MessageWriter writer, String payload) {
+    static String frame(MessageWriter writer, String payload) {
         byte[] lengths = ByteBuffer.allocate(FrameDescriptor.HEADER_OFFSET)
                 .order(FrameDescriptor.BYTE_ORDER)
                 .putInt((int) FrameDescriptor.frameLength(writer.length(), payload.length() / 2))
@@ -140,8 +163,42 @@ final class SampleFrames {
 
     /** Returns three requests: a handshake, a read of partition 0, and a retry of the batch that was read. */
     static List<String> recordExchange(String address, UUID topicId) throws IOException {
-        long high = topicId.getMostSignificantBits();
-        long low = topicId.getLeastSignificantBits();
+        MessageWriter writer = new MessageWriter();
+        writer.produceRequest()
+                .correlationId(2)
+                .topicIdHigh(topicId.getMostSignificantBits())
+                .topicIdLow(topicId.getLeastSignificantBits())
+                .partition(0)
+                .leaderEpoch(-1)
+                .acks((byte) -1)
+                .timeoutMs(30_000);
+        return List.of(hello(), read(topicId), frame(writer, firstBatch(address, topicId)));
+    }
+
+    /**
+     * Returns three requests for an empty topic: a handshake, a read, and the conditional append of a restore.
+     *
+     * @param restored has one batch, with offsets that have no records
+     */
+    static List<String> recordAppendWithGaps(String address, UUID restored, UUID empty) throws IOException {
+        MessageWriter writer = new MessageWriter();
+        writer.conditionalProduceRequest()
+                .correlationId(2)
+                .topicIdHigh(empty.getMostSignificantBits())
+                .topicIdLow(empty.getLeastSignificantBits())
+                .partition(0)
+                .leaderEpoch(-1)
+                .timeoutMs(30_000)
+                .expectedOffset(0)
+                .requiredEpoch(-1);
+        return List.of(hello(), read(empty), frame(writer, firstBatch(address, restored)));
+    }
+
+    private static String firstBatch(String address, UUID topicId) throws IOException {
+        return payload(exchange(address, List.of(hello(), read(topicId))).get(1));
+    }
+
+    private static String hello() {
         MessageWriter writer = new MessageWriter();
         writer.hello()
                 .protocolVersion(FrameDescriptor.PROTOCOL_VERSION)
@@ -151,28 +208,23 @@ final class SampleFrames {
                 .incarnation(-1)
                 .controllerEpoch(-1)
                 .clusterId("");
-        String hello = frame(writer, "");
+        return frame(writer, "");
+    }
+
+    /** Returns a read from the start of partition 0, with the longest wait of a quiet partition. */
+    private static String read(UUID topicId) {
+        MessageWriter writer = new MessageWriter();
         writer.consumeRequest()
                 .correlationId(1)
-                .topicIdHigh(high)
-                .topicIdLow(low)
+                .topicIdHigh(topicId.getMostSignificantBits())
+                .topicIdLow(topicId.getLeastSignificantBits())
                 .partition(0)
                 .leaderEpoch(-1)
                 .fetchOffset(0)
                 .maxBytes(4096)
                 .maxWaitMs(10_000)
                 .lastFetchedEpoch(-1);
-        String consume = frame(writer, "");
-        String batch = payload(exchange(address, List.of(hello, consume)).get(1));
-        writer.produceRequest()
-                .correlationId(2)
-                .topicIdHigh(high)
-                .topicIdLow(low)
-                .partition(0)
-                .leaderEpoch(-1)
-                .acks((byte) -1)
-                .timeoutMs(30_000);
-        return List.of(hello, consume, frame(writer, batch));
+        return frame(writer, "");
     }
 
     /** Sends the requests over one connection and returns the replies. */

@@ -126,7 +126,7 @@ final class SampleOutbox {
     }
 
     /** Commits a statement, and returns its first column. */
-    private static List<String> run(DataSource source, String sql) {
+    static List<String> run(DataSource source, String sql) {
         try (Connection connection = source.getConnection();
                 Statement statement = connection.createStatement()) {
             List<String> column = new ArrayList<>();

@@ -24,11 +24,11 @@ final class SampleTable {
     private SampleTable() {}
 
     /** Writes unique keys, overwritten keys and tombstones, and waits until most superseded values are gone. */
-    static void write(Client client) {
+    static void write(Client client, int replicas) {
         client.admin()
                 .createTopic(NewTopic.builder(TOPIC)
                         .partitions(1)
-                        .replicationFactor(3)
+                        .replicationFactor(replicas)
                         .setting("cleanup.policy", "compact")
                         .setting("segment.bytes", "2048")
                         .setting("min.cleanable.dirty.ratio", "0.01")

@@ -79,19 +79,19 @@ class ListenerUpgradeTest {
                 ports.values().stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
         try (Client client = Client.connect(addresses)) {
             startLoad(client);
-            awaitRecovery(client, false);
-            ports.keySet().forEach(id -> replace(client, id, current, id == FaultPlan.NODES));
-            ports.keySet().forEach(id -> replace(client, id, current, true));
+            awaitRecovery(client);
+            ports.keySet().forEach(id -> replace(client, id, current));
+            ports.keySet().forEach(id -> replace(client, id, current));
             int coordinator = client.admin().describeConsumerGroup(EXACTLY_ONCE).coordinator();
             hosts.get(coordinator).kill();
             // The killed coordinator returns first.
             List<Integer> order = new ArrayList<>();
             hosts.keySet().forEach(id -> order.add(id == coordinator ? 0 : order.size(), id));
-            order.forEach(id -> replace(client, id, previous, false));
+            order.forEach(id -> replace(client, id, previous));
 
             load.shutdown();
             assertTrue(load.awaitTermination(DEADLINE.toSeconds(), TimeUnit.SECONDS));
-            awaitRecovery(client, false);
+            awaitRecovery(client);
             assertEquals(0, countRepeats(client, EXACTLY_ONCE));
             System.out.println("listener upgrade: records=" + PARTITIONS * sentPerPartition.get() + " repeated="
                     + countRepeats(client, AT_LEAST_ONCE));
@@ -126,15 +126,15 @@ class ListenerUpgradeTest {
                         new ChildProcess.Command("host " + id, ListenerHost.class, options, arguments, log)));
     }
 
-    private void replace(Client client, int id, List<String> release, boolean isIncremental) {
+    private void replace(Client client, int id, List<String> release) {
         hosts.get(id).terminate();
         assertTrue(hosts.get(id).awaitEnd(DEADLINE), hosts.get(id)::tail);
         start(id, release);
         hosts.get(id).awaitLine(ListenerHost.STARTED, DEADLINE);
-        awaitRecovery(client, isIncremental);
+        awaitRecovery(client);
     }
 
-    private void awaitRecovery(Client client, boolean isIncremental) {
+    private void awaitRecovery(Client client) {
         ClientAdmin admin = (ClientAdmin) client.admin();
         await(
                 "all replicas in sync",
@@ -144,10 +144,10 @@ class ListenerUpgradeTest {
                         .allMatch(partition -> partition.isr().size() == FaultPlan.NODES));
         long sent = sentPerPartition.get();
         for (String id : GROUPS) {
-            await("the group " + id + " with incremental=" + isIncremental, () -> {
+            await("the stable incremental group " + id, () -> {
                 GroupDetails details = admin.describeGroupDetails(id);
                 var group = details.description();
-                return details.isIncremental() == isIncremental
+                return details.isIncremental()
                         && group.state().equals("Stable")
                         && group.members().size() == FaultPlan.NODES
                         && group.offsets().values().stream()
