@@ -10,13 +10,10 @@ import io.tidemark.jdbc.internal.Outages;
 import io.tidemark.log.thread.Runner;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.time.Duration;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
@@ -34,30 +31,17 @@ import org.slf4j.LoggerFactory;
  * Listener billing = inbox.start(client.listen(orders, "billing"), (connection, message) -> bill(connection, message));
  * }</pre>
  *
- * <p>The handler's transaction also inserts the group with the record's {@linkplain DeadLetter.Origin origin}, and with
- * its {@link OutboxId} if it has one. Until those rows expire, the group skips the record and its copies. If the
- * transaction has {@code synchronous_commit = off}, it gets {@code local}.
+ * <p>The handler's transaction also inserts the group with the record's {@link OutboxId}, or else with its {@linkplain
+ * DeadLetter.Origin origin}. Until that row expires, the group skips the record and its copies. If the transaction has
+ * {@code synchronous_commit = off}, it gets {@code local}.
  */
 public final class Inbox implements AutoCloseable {
     /** How long a record is remembered by default: 14 days. */
     public static final Duration DEFAULT_RETENTION = Duration.ofDays(14);
 
     private static final Logger LOG = LoggerFactory.getLogger(Inbox.class);
-    private static final int LOCK_WAIT_SECONDS = 10;
     private static final int EXPIRED_ROWS_MAX = 5000;
     private static final Pattern OUTAGE_STATES = Pattern.compile(Outages.STATES);
-
-    private static final String COLUMNS = "group_id, topic, partition, record_offset, timestamp_ms";
-    private static final String VALUES = "?::text, ?::text, ?::integer, ?::bigint, ?::bigint";
-    private static final String FIND = "SELECT FROM tidemark_inbox WHERE (" + COLUMNS + ") = (" + VALUES + ")";
-
-    /** The row of an id has the partition -1, and the id's halves as its offset and timestamp. */
-    private static final String ADD = """
-            INSERT INTO tidemark_inbox (%1$s, expires_at)
-            SELECT group_id, topic, known.*, now() + ?::bigint * interval '1 millisecond'
-            FROM (VALUES (%2$s)) origin (%1$s), LATERAL (
-                VALUES (-1, ?::bigint, ?::bigint), (partition, record_offset, timestamp_ms)) known (p, high, low)
-            WHERE high IS NOT NULL AND %3$s ON CONFLICT DO NOTHING""".formatted(COLUMNS, VALUES, Database.DURABLE);
 
     private static final String EXPIRE = """
             DELETE FROM tidemark_inbox WHERE ctid = ANY (ARRAY(
@@ -82,16 +66,16 @@ public final class Inbox implements AutoCloseable {
 
     private final DataSource source;
     private final Database database;
+    private final InboxTable table;
     private final Outages outages;
-    private final long retentionMs;
     private final Thread expiry;
     private volatile boolean isClosed;
 
     private Inbox(DataSource source, Duration retention) throws SQLException {
         this.source = source;
         database = new Database(source, "tidemark_inbox");
+        table = new InboxTable(database, retention);
         outages = new Outages(() -> List.of(source));
-        retentionMs = retention.toMillis();
         Runner runner = new Runner("tidemark-inbox", Runner.DETACHED);
         Runnable step = this::expire;
         expiry = runner.newThread(() -> {
@@ -163,23 +147,8 @@ public final class Inbox implements AutoCloseable {
      */
     public boolean add(Connection connection, String group, ConsumedRecord record) throws SQLException {
         Transaction.require(connection, "use the inbox");
-        DeadLetter.Origin origin = DeadLetter.Origin.of(record);
-        UUID id = OutboxId.of(record).map(OutboxId::value).orElse(null);
-        @Nullable
-        Object[] values = {
-            retentionMs,
-            group,
-            origin.topic(),
-            origin.partition(),
-            origin.offset(),
-            origin.timestamp(),
-            id == null ? null : id.getMostSignificantBits(),
-            id == null ? null : id.getLeastSignificantBits()
-        };
-        try (PreparedStatement insert = Database.prepare(connection, database.qualify(ADD), values)) {
-            insert.setQueryTimeout(LOCK_WAIT_SECONDS);
-            // Release 0.7 stores and looks up only the origin, so a record is new only if both rows are.
-            return insert.executeUpdate() == (id == null ? 1 : 2);
+        try {
+            return table.add(connection, group, record);
         } catch (SQLException e) {
             String advice = "57014".equals(e.getSQLState())
                     ? "; if a frozen instance has this record in an open transaction, stop it or end its session"
@@ -196,13 +165,8 @@ public final class Inbox implements AutoCloseable {
      * @throws SQLException if the transaction has failed or was rolled back
      */
     public void verify(Connection connection, String group, ConsumedRecord record) throws SQLException {
-        DeadLetter.Origin origin = DeadLetter.Origin.of(record);
-        Object[] values = {group, origin.topic(), origin.partition(), origin.offset(), origin.timestamp()};
-        try (PreparedStatement find = Database.prepare(connection, database.qualify(FIND), values);
-                ResultSet found = find.executeQuery()) {
-            if (!found.next()) {
-                throw new SQLException("the handler has rolled back the inbox's transaction; throw instead", "25000");
-            }
+        if (!table.contains(connection, group, record)) {
+            throw new SQLException("the handler has rolled back the inbox's transaction; throw instead", "25000");
         }
     }
 

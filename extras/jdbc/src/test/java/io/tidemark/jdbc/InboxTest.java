@@ -1,6 +1,10 @@
 package io.tidemark.jdbc;
 
+import static java.sql.Connection.TRANSACTION_READ_COMMITTED;
+import static java.sql.Connection.TRANSACTION_REPEATABLE_READ;
+import static java.sql.Connection.TRANSACTION_SERIALIZABLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -29,6 +33,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class InboxTest extends DatabaseCase {
@@ -125,20 +131,58 @@ class InboxTest extends DatabaseCase {
         assertEquals(List.of(name + " v", name + " next"), bills());
     }
 
-    // Release 0.7 ignores the id. It inserts the position, and skips the record if that row exists.
-    @Test
-    void shouldShareItsTableWithTheEarlierRelease() {
-        for (String value : List.of("old", "new")) {
-            producer.send(withId(topic.record("k", value).withTimestamp(7), new OutboxId(UUID.randomUUID())))
-                    .join();
-        }
-        String add = "INSERT INTO tidemark_inbox VALUES ('%1$s', '%1$s', 0, %2$d, 7, now() + '1h')"
-                + " ON CONFLICT DO NOTHING RETURNING 1";
-        assertEquals(List.of("1"), sql(add.formatted(name, 0)));
-        awaitHandled(2, closing(inbox.start(client.listen(topic, name), InboxTest::bill)));
+    private ConsumedRecord recordAt(long offset, OutboxId id) {
+        ProducerRecord sent = withId(topic.record("k", "v"), id);
+        return new ConsumedRecord(
+                new RecordPosition(name, 0, offset), 7, sent.key(), sent.value(), List.of(id.toHeader(sent)));
+    }
 
-        assertEquals(List.of(name + " new"), bills());
-        assertEquals(List.of(), sql(add.formatted(name, 1)));
+    private boolean apply(int isolation, ConsumedRecord record) throws SQLException {
+        try (Connection connection = pool.getConnection()) {
+            connection.setAutoCommit(false);
+            connection.setTransactionIsolation(isolation);
+            boolean isNew = inbox.add(connection, name, record);
+            inbox.verify(connection, name, record);
+            connection.commit();
+            return isNew;
+        }
+    }
+
+    // A new cluster uses the offsets again, and the application sets equal timestamps.
+    @ParameterizedTest
+    @ValueSource(ints = {TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE})
+    void shouldKnowARecordOnlyByItsIdOrByThePositionThatAnEarlierReleaseStored(int isolation) throws SQLException {
+        OutboxId id = new OutboxId(new UUID(1, 2));
+        assertTrue(apply(isolation, recordAt(0, id)));
+        assertTrue(apply(isolation, recordAt(0, new OutboxId(new UUID(3, 4)))));
+        assertFalse(apply(isolation, recordAt(5, id)));
+        // Release 0.8 skips a record whose id has such a row.
+        String rows = "SELECT concat_ws(' ', partition, record_offset, timestamp_ms) FROM tidemark_inbox ORDER BY 1";
+        assertEquals(List.of("-1 1 2", "-1 3 4"), sql(rows));
+
+        // Release 0.7 ignores the id, and stores the position. Later, the outbox publishes that row again.
+        sql("INSERT INTO tidemark_inbox VALUES ('%1$s', '%1$s', 0, 1, 7, now() + '1h')".formatted(name));
+        OutboxId applied = new OutboxId(new UUID(5, 6));
+        assertFalse(apply(isolation, recordAt(1, applied)));
+        assertFalse(apply(isolation, recordAt(9, applied)));
+    }
+
+    // Had each read the page that both write, PostgreSQL would abort one of them.
+    @Test
+    void shouldLetSerializableBatchesOverlap() throws SQLException {
+        pool.setMaximumPoolSize(2);
+        try (Connection first = pool.getConnection();
+                Connection second = pool.getConnection()) {
+            for (int offset = 0; offset < 4; offset++) {
+                Connection connection = offset % 2 == 0 ? first : second;
+                ConsumedRecord record = recordAt(offset, new OutboxId(new UUID(1, offset)));
+                assertTrue(inbox.add(connection, name, record));
+                inbox.verify(connection, name, record);
+            }
+            first.commit();
+            second.commit();
+        }
+        assertEquals(List.of("4"), sql("SELECT count(*) FROM tidemark_inbox"));
     }
 
     @Test
