@@ -1,6 +1,7 @@
 package io.tidemark.jdbc;
 
 import java.sql.SQLException;
+import java.util.List;
 
 /**
  * The writes to {@code tidemark_outbox_group}. The row with the outbox's name has the group's suffix, and the cluster
@@ -21,8 +22,9 @@ final class GroupTable {
                 DELETE FROM tidemark_outbox_group
                 WHERE split_part(name, '/', 1) = :name AND name >= :name AND name < :name || '0'
                     AND cluster_id NOT IN ('', ?::text)
-                RETURNING *)
-            INSERT INTO tidemark_outbox_group (name, cluster_id, suffix) SELECT name, ?::text, suffix FROM old""";
+                RETURNING *),
+            new AS (INSERT INTO tidemark_outbox_group (name, cluster_id, suffix) SELECT name, ?::text, suffix FROM old)
+            SELECT DISTINCT cluster_id FROM old""";
 
     /** A writer's row is needed as long as the table may have a row with its token. */
     private static final String STORE_WRITER = """
@@ -55,9 +57,9 @@ final class GroupTable {
         return String.join("", sql.query(NAMED, row -> row.getString(1)));
     }
 
-    /** Replaces every other cluster in the outbox's row and in those of its writers. */
-    void adopt(String clusterId) throws SQLException {
-        sql.execute(ADOPT, clusterId, clusterId);
+    /** Replaces every other cluster in the outbox's row and in those of its writers, and returns their ids. */
+    List<String> adopt(String clusterId) throws SQLException {
+        return sql.query(ADOPT, row -> row.getString(1), clusterId, clusterId);
     }
 
     /** Stores a writer's cluster. An empty id only says that the writer is running. */

@@ -59,7 +59,7 @@ public final class Outbox implements AutoCloseable {
                 .blockTimeout(sendTimeout);
         database = new Database(settings.source, "tidemark_outbox");
         OutboxSql sql = new OutboxSql(database, settings.name, settings.takeover);
-        RelayDatabase relayDatabase = new RelayDatabase(database);
+        RelayDatabase relayDatabase = new RelayDatabase(settings.takeover);
         GroupTable groups = new GroupTable(sql);
         Writer writer = new Writer(groups);
         sender = new Sender(sql, relayDatabase, writer);
@@ -72,8 +72,10 @@ public final class Outbox implements AutoCloseable {
         monitor = new Monitor(writer, floor, census, relay::hasSeenRows, settings.takeover);
         wakerThread = new Runner("tidemark-outbox-waker-" + settings.name, Runner.DETACHED).newThread(waker::run);
         monitorThread = new Runner("tidemark-outbox-monitor-" + settings.name, Runner.DETACHED).newThread(monitor::run);
-        relayThread = new Runner("tidemark-outbox-" + settings.name, Runner.DETACHED)
-                .newThread(relay::run, () -> relay.cleanUp(closesClient));
+        relayThread = new Runner("tidemark-outbox-" + settings.name, Runner.DETACHED).newThread(relay::run, () -> {
+            relayDatabase.onStopped();
+            relay.cleanUp(closesClient);
+        });
         wakerThread.start();
         monitorThread.start();
         relayThread.start();
@@ -97,8 +99,12 @@ public final class Outbox implements AutoCloseable {
      * Adds a record to the connection's transaction. It contacts no broker, and also works after {@link #close}. If
      * the transaction has {@code synchronous_commit = off}, it gets {@code local}.
      *
+     * <p>If the connection's database has the name of the relay's, but is on another server, the send succeeds. The
+     * outbox logs an error unless the relay reads that server within 10 s, as it does after a failover or an upgrade.
+     *
      * @param record without a timestamp, it gets the time at which it is published
-     * @throws IllegalStateException if the connection commits automatically, or is to another database than the relay's
+     * @throws IllegalStateException if the connection commits automatically, or its database has another name than the
+     *     relay's
      * @throws IllegalArgumentException if the topic's name is invalid, or the record exceeds 15 MiB
      */
     public void send(Connection connection, ProducerRecord record) throws SQLException {
@@ -162,8 +168,9 @@ public final class Outbox implements AutoCloseable {
 
         /**
          * True makes this instance take the rows that wait for other clusters, once, when it first reaches its own. It
-         * publishes them before its later rows. That suits a cluster that is new at each start, if the former
-         * instance has stopped by then. The default is false.
+         * publishes them before its later rows. Use it for a cluster that replaces a lost one, once the former
+         * instances have stopped. The records that the lost cluster had published do not return, so the instance
+         * logs a warning. The default is false.
          */
         public Builder adoptRows(boolean adopts) {
             adoptsRows = adopts;

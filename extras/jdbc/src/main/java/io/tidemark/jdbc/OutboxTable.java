@@ -3,6 +3,9 @@ package io.tidemark.jdbc;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The relay's statements on the rows of this instance's cluster. Thread-safe. */
 final class OutboxTable {
@@ -26,14 +29,14 @@ final class OutboxTable {
                 SELECT later.topic FROM topics, LATERAL (
                     SELECT topic FROM tidemark_outbox
                     WHERE name = :name AND topic > topics.topic ORDER BY topic, id LIMIT 1) later)
-            SELECT cluster_id, suffix, :database, topics.topic, head.id,
+            SELECT cluster_id, suffix, current_database(), :server, topics.topic, head.id,
                 (extract(epoch FROM clock_timestamp() - head.created_at) * 1000)::bigint
             FROM tidemark_outbox_group, (SELECT * FROM topics LIMIT ?) topics LEFT JOIN LATERAL (
                 SELECT id, created_at FROM tidemark_outbox r
                 WHERE name = :name AND (topic, id) > (topics.topic, (SELECT floor FROM own)) AND topic <= topics.topic
                     AND (SELECT cluster FROM own) IN ('', :cluster)
                 ORDER BY topic, id LIMIT 1) head ON true
-            WHERE name = :name""";
+            WHERE name = :name""".replace(":server", RelayDatabase.SERVER);
 
     /** With an equality for the topic, the planner may walk the primary key through other topics' rows. */
     private static final String CANDIDATES = """
@@ -81,7 +84,10 @@ final class OutboxTable {
 
     private static final String LAST_ID = "SELECT coalesce(max(id), 0) FROM tidemark_outbox";
 
-    /** Inserts the rows again, because the role may lack UPDATE. Returns the last id that it has examined. */
+    /**
+     * Inserts the rows again, because the role may lack UPDATE. Returns the last id that it has examined, with each
+     * cluster whose rows it has taken.
+     */
     private static final String ADOPT = """
             WITH page AS MATERIALIZED (
                 SELECT id FROM (
@@ -100,7 +106,7 @@ final class OutboxTable {
                 SELECT id, nonce, created_at, name, topic, partition, timestamp_ms, key, value, overlay(
                     set_byte(headers, 23, length(tag)) PLACING tag FROM 25 FOR get_byte(headers, 23))
                 FROM old, convert_to(?::text, 'UTF8') tag)
-            SELECT id FROM page ORDER BY id DESC LIMIT 1""".replace(":bytes", BYTES).replace(":tag", Destination.TAG);
+            SELECT DISTINCT (SELECT max(id) FROM page), :tag FROM (SELECT) one LEFT JOIN old r ON true""".replace(":bytes", BYTES).replace(":tag", Destination.TAG);
 
     /**
      * The outbox's row in {@code tidemark_outbox_group}.
@@ -120,10 +126,17 @@ final class OutboxTable {
     record Survey(Group group, List<Head> heads, boolean hasRows, long atNs) {}
 
     /** A topic with rows. The id of its head is 0 if none of them is for this cluster. */
-    private record Line(Group group, String database, Head head) {
+    private record Line(Group group, String database, String server, Head head) {
         static Line read(ResultSet row) throws SQLException {
-            Head head = new Head(row.getString(4), row.getLong(5), row.getLong(6));
-            return new Line(new Group(row.getString(1), row.getString(2)), row.getString(3), head);
+            Head head = new Head(row.getString(5), row.getLong(6), row.getLong(7));
+            return new Line(new Group(row.getString(1), row.getString(2)), row.getString(3), row.getString(4), head);
+        }
+    }
+
+    /** One page of an adoption. The id is 0 if it was empty, and the cluster is null if no row was taken. */
+    private record Adopted(long lastId, @Nullable String cluster) {
+        static Adopted read(ResultSet row) throws SQLException {
+            return new Adopted(row.getLong(1), row.getString(2));
         }
     }
 
@@ -132,7 +145,6 @@ final class OutboxTable {
     private final RelayDatabase relayDatabase;
     private final Writer writer;
     private final Floor floor;
-    private final String heads;
 
     OutboxTable(OutboxSql sql, GroupTable groups, RelayDatabase relayDatabase, Writer writer, Floor floor) {
         this.sql = sql;
@@ -140,20 +152,19 @@ final class OutboxTable {
         this.relayDatabase = relayDatabase;
         this.writer = writer;
         this.floor = floor;
-        heads = HEADS.replace(":database", relayDatabase.expression());
     }
 
     Survey survey() throws SQLException {
         Object[] values = {floor.id(), writer.clusterId(), TOPICS_MAX};
-        List<Line> lines = sql.query(heads, Line::read, values);
+        List<Line> lines = sql.query(HEADS, Line::read, values);
         if (lines.isEmpty()) {
             groups.register();
-            lines = sql.query(heads, Line::read, values);
+            lines = sql.query(HEADS, Line::read, values);
         }
         if (lines.isEmpty()) {
             throw new SQLException("the outbox's row in tidemark_outbox_group was deleted");
         }
-        relayDatabase.onSeen(lines.get(0).database);
+        relayDatabase.onRead(lines.get(0).database, lines.get(0).server);
         List<Head> own =
                 lines.stream().map(Line::head).filter(head -> head.id != 0).toList();
         // One line only starts the recursion.
@@ -200,14 +211,19 @@ final class OutboxTable {
         }
     }
 
-    /** Gives the rows of all other clusters to this one. They keep their ids, and so their order. */
-    void adopt() throws SQLException {
+    /**
+     * Gives the rows of all other clusters to this one. They keep their ids, and so their order.
+     *
+     * @param onTaken gets the id of each of those clusters at least once, also of a named one that has left no row
+     */
+    void adopt(Consumer<String> onTaken) throws SQLException {
         String clusterId = writer.clusterId();
-        groups.adopt(clusterId);
+        groups.adopt(clusterId).forEach(onTaken);
         long lastId = sql.number(LAST_ID);
         for (long id = 0; id < lastId; ) {
-            List<Long> end = sql.query(ADOPT, row -> row.getLong(1), id, ROWS_MAX, BATCH_BYTES, clusterId, clusterId);
-            id = end.isEmpty() ? lastId : end.get(0);
+            List<Adopted> page = sql.query(ADOPT, Adopted::read, id, ROWS_MAX, BATCH_BYTES, clusterId, clusterId);
+            page.stream().map(Adopted::cluster).filter(Objects::nonNull).forEach(onTaken);
+            id = page.get(0).lastId == 0 ? lastId : page.get(0).lastId;
         }
     }
 

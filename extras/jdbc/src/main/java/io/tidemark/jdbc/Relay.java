@@ -16,8 +16,10 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
@@ -99,10 +101,25 @@ final class Relay implements IncrementalRebalanceListener {
         client = connected;
         setup.writer.onConnected(connected.admin().describeCluster().clusterId());
         if (mustAdopt) {
-            setup.table.adopt();
+            adopt();
             mustAdopt = false;
         }
         return connected;
+    }
+
+    private void adopt() throws SQLException {
+        Set<String> reported = new HashSet<>();
+        setup.table.adopt(other -> {
+            if (reported.add(other)) {
+                LOG.warn(
+                        "this instance adopts the outbox of another cluster: topic={}, otherClusterId={}; it gets only"
+                                + " the rows that were not published yet. Records that the other cluster's listeners"
+                                + " had not handled are lost unless that cluster returns. Keep the brokers' data"
+                                + " directories on disks that outlast their instances",
+                        setup.partition.topic(),
+                        other);
+            }
+        });
     }
 
     private void serve() throws SQLException {

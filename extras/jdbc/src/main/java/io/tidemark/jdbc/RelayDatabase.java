@@ -1,88 +1,85 @@
 package io.tidemark.jdbc;
 
-import io.tidemark.log.thread.Runner;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Identifies the database that the relay reads, so that a send can reject a connection to another one. The identity is
- * the database's name and its server's system identifier, which a restart and a failover keep. Thread-safe.
+ * Knows the database that the relay last read, because a routing data source can lead a send to another one.
+ *
+ * <p>A send is rejected only if its database has another name. The same name on another server can be a tenant's
+ * database, but also the relay's own after a restart, a failover or an upgrade, which the relay notices up to a second
+ * later than a send. Such a send therefore succeeds, and is reported if the relay does not follow. Thread-safe.
  */
 final class RelayDatabase {
-    private static final int REPLY_WAIT_SECONDS = 5;
-    private static final String MAY_ASK_SERVER =
-            "SELECT has_function_privilege(to_regprocedure('pg_control_system()'), 'EXECUTE')";
+    /** SQL for the server of a connection. Any role may read it, and it also tells physical copies apart. */
+    static final String SERVER = "extract(epoch FROM pg_postmaster_start_time())::text";
 
-    private final Database database;
-    private final String expression;
-    private volatile String identity;
-    private @Nullable FutureTask<String> question;
+    /** SQL for the server's address, which is empty on a Unix socket. */
+    static final String ADDRESS = "concat_ws(':', host(inet_server_addr()), inet_server_port())";
 
-    RelayDatabase(Database database) throws SQLException {
-        this.database = database;
-        boolean mayAskServer =
-                database.query(MAY_ASK_SERVER, row -> row.getBoolean(1)).get(0);
-        expression = mayAskServer
-                ? "current_database() || '@' || (pg_control_system()).system_identifier"
-                : "current_database()::text";
-        identity = ask();
+    private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
+    private static final int SERVERS_MAX = 1000;
+
+    /** The first send to a server that the relay has not read since. */
+    private record Send(String address, String topic, long atNs) {}
+
+    private final long patienceNs;
+    private final Map<String, Send> unread = new ConcurrentHashMap<>();
+    private volatile String name = "";
+    private volatile String server = "";
+
+    /** @param patience how long after a send the relay may still read another server */
+    RelayDatabase(Duration patience) {
+        patienceNs = patience.toNanos();
     }
 
-    /** Returns SQL for the identity of a connection's database. */
-    String expression() {
-        return expression;
+    String name() {
+        return name;
     }
 
-    String identity() {
-        return identity;
-    }
-
-    String identityOf(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement("SELECT " + expression);
+    static String nameOf(Connection connection) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement("SELECT current_database()");
                 ResultSet row = statement.executeQuery()) {
             return row.next() ? row.getString(1) : "";
         }
     }
 
-    void onSeen(String seen) {
-        identity = seen;
-    }
-
-    private String ask() throws SQLException {
-        return database.query("SELECT " + expression, row -> row.getString(1)).get(0);
-    }
-
-    /**
-     * Asks again, because the data source may lead to a restored database now. Another thread asks, which like the
-     * relay's has none of the thread-local values by which a data source chooses a tenant.
-     */
-    String refresh() throws SQLException {
-        try {
-            String seen = question().get(REPLY_WAIT_SECONDS, TimeUnit.SECONDS);
-            identity = seen;
-            return seen;
-        } catch (ExecutionException | TimeoutException e) {
-            return identity;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new SQLException("a send through the outbox was interrupted", e);
+    void onSent(String sentServer, String address, String topic) {
+        if (!sentServer.equals(server) && unread.size() < SERVERS_MAX) {
+            unread.putIfAbsent(sentServer, new Send(address, topic, System.nanoTime()));
         }
     }
 
-    private synchronized FutureTask<String> question() {
-        if (question == null || question.isDone()) {
-            question = new FutureTask<>(this::ask);
-            new Runner("tidemark-database-check", Runner.DETACHED)
-                    .newThread(question)
-                    .start();
-        }
-        return question;
+    void onRead(String readName, String readServer) {
+        name = readName;
+        server = readServer;
+        unread.remove(readServer);
+        report(patienceNs);
+    }
+
+    /** Reports the sends that the relay can no longer follow. */
+    void onStopped() {
+        report(0);
+    }
+
+    private void report(long ageMinNs) {
+        unread.forEach((other, send) -> {
+            if (System.nanoTime() - send.atNs >= ageMinNs && unread.remove(other, send)) {
+                LOG.error(
+                        "outbox rows were sent to a server that this instance's relay does not read: database={},"
+                                + " server={}, topic={}; they wait in its table tidemark_outbox. Unless the data source"
+                                + " is moving to that server, start an outbox for each database, on its own data source",
+                        name,
+                        send.address,
+                        send.topic);
+            }
+        });
     }
 }

@@ -4,6 +4,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.log.TopicPartition;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,8 @@ final class Sender {
     private static final String INSERT = """
             INSERT INTO tidemark_outbox (name, topic, partition, timestamp_ms, key, value, headers)
             SELECT :name, ?::text, ?::integer, ?::bigint, ?::bytea, ?::bytea, ?::bytea
-            WHERE :durable AND :database = ?::text""";
+            WHERE %s AND current_database() = ?::text
+            RETURNING %s, %s""".formatted(Database.DURABLE, RelayDatabase.SERVER, RelayDatabase.ADDRESS);
 
     private final RelayDatabase relayDatabase;
     private final Writer writer;
@@ -25,8 +27,7 @@ final class Sender {
     Sender(OutboxSql sql, RelayDatabase relayDatabase, Writer writer) {
         this.relayDatabase = relayDatabase;
         this.writer = writer;
-        insert = sql.expand(
-                INSERT.replace(":durable", Database.DURABLE).replace(":database", relayDatabase.expression()));
+        insert = sql.expand(INSERT);
     }
 
     void send(Connection connection, ProducerRecord record) throws SQLException {
@@ -37,21 +38,21 @@ final class Sender {
         if (bytes > RECORD_BYTES_MAX) {
             throw new IllegalArgumentException("the record exceeds 15 MiB: topic=" + topic + ", bytes=" + bytes);
         }
+        String database = relayDatabase.name();
         @Nullable
-        Object[] values = {topic, record.partition(), record.timestamp(), record.key(), record.value(), headers};
-        try (PreparedStatement statement = Database.prepare(connection, insert, values)) {
-            if (!insertInto(relayDatabase.identity(), statement) && !insertInto(relayDatabase.refresh(), statement)) {
+        Object[] values = {
+            topic, record.partition(), record.timestamp(), record.key(), record.value(), headers, database
+        };
+        try (PreparedStatement statement = Database.prepare(connection, insert, values);
+                ResultSet inserted = statement.executeQuery()) {
+            if (!inserted.next()) {
                 throw new IllegalStateException("cannot send through the outbox in a database that its relay does not"
-                        + " read: topic=" + topic + ", database=" + relayDatabase.identityOf(connection)
-                        + ", relayDatabase="
-                        + relayDatabase.identity() + "; start an outbox for each database, on its own data source");
+                        + " read: topic=" + topic + ", database=" + RelayDatabase.nameOf(connection)
+                        + ", relayDatabase=" + database
+                        + "; start an outbox for each database, on its own data source");
             }
+            relayDatabase.onSent(inserted.getString(1), inserted.getString(2), topic);
         }
-    }
-
-    private static boolean insertInto(String database, PreparedStatement statement) throws SQLException {
-        statement.setString(7, database);
-        return statement.executeUpdate() == 1;
     }
 
     /** Returns a UUID of version 7. It starts with the time, so an inbox adds it near the end of its index. */

@@ -3,6 +3,10 @@ package io.tidemark.jdbc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
@@ -26,6 +30,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -35,6 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** One broker and one server for a test class, and a schema and a topic for each test. */
 abstract class DatabaseCase {
@@ -90,6 +96,26 @@ abstract class DatabaseCase {
         source.addDataSourceProperty("defaultRowFetchSize", "2");
         Sql.run(source, "CREATE SCHEMA IF NOT EXISTS \"" + schema + "\"");
         return source;
+    }
+
+    /** Returns the warnings and errors that any outbox logs from now on. */
+    List<String> outboxLog() {
+        List<String> lines = new CopyOnWriteArrayList<>();
+        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+            @Override
+            protected void append(ILoggingEvent event) {
+                lines.add(event.getFormattedMessage());
+            }
+        };
+        Logger logger = (Logger) LoggerFactory.getLogger(Outbox.class);
+        logger.setLevel(Level.WARN);
+        appender.start();
+        logger.addAppender(appender);
+        closing(() -> {
+            logger.detachAppender(appender);
+            logger.setLevel(null);
+        });
+        return lines;
     }
 
     <T extends AutoCloseable> T closing(T resource) {

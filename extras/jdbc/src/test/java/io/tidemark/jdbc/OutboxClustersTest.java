@@ -127,6 +127,7 @@ class OutboxClustersTest extends DatabaseCase {
         send(first, pool, topic.record("k", "d"));
         sql("REVOKE UPDATE ON tidemark_outbox, tidemark_outbox_group FROM tidemark");
 
+        List<String> log = outboxLog();
         Outbox adopting = closing(Outbox.builder(pool, name).adoptRows(true).start(other));
         send(adopting, pool, topic.record("k", "e"));
         awaitRows();
@@ -134,6 +135,31 @@ class OutboxClustersTest extends DatabaseCase {
         send(adopting, pool, topic.record("k", "f"));
         awaitRows("6");
         assertEquals(List.of("aaaaaaaa", "bbbbbbbb", "c", "d", "e", "f"), values(other, name));
+        assertEquals(List.of(idOf(client)), adopted(log));
+    }
+
+    private static List<String> adopted(List<String> log) {
+        return log.stream()
+                .filter(line -> line.contains("adopts the outbox"))
+                .map(line -> line.replaceAll(".*otherClusterId=([^;]*);.*", "$1"))
+                .toList();
+    }
+
+    // An empty outbox does not show that the former cluster's listeners have handled its records.
+    @Test
+    void shouldWarnOfEachAdoptionFromAnotherCluster() throws SQLException {
+        first.close();
+        List<String> log = outboxLog();
+        relay(Outbox.builder(pool, name).adoptRows(true), client).close();
+        assertEquals(List.of(), adopted(log));
+
+        relay(Outbox.builder(pool, name).adoptRows(true), other).close();
+        assertEquals(List.of(idOf(client)), adopted(log));
+
+        // The database now names the other cluster, so only the row shows the first one.
+        send(first, pool, topic.record("k", "late"));
+        relay(Outbox.builder(pool, name).adoptRows(true), other).close();
+        assertEquals(List.of(idOf(client), idOf(client)), adopted(log));
     }
 
     @Test

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -30,12 +31,10 @@ import org.postgresql.ds.PGSimpleDataSource;
 /** One data source leads to several servers: by a failover, a restore or a tenant. */
 @Tag("slow")
 class OutboxDatabasesTest extends DatabaseCase {
-    private static final ThreadLocal<DataSource> TENANT = new InheritableThreadLocal<>();
-
     @TempDir
     Path directory;
 
-    private static DataSource connect(LocalPostgres server, String user) {
+    private static PGSimpleDataSource connect(LocalPostgres server, String user) {
         PGSimpleDataSource source = new PGSimpleDataSource();
         source.setUrl("jdbc:postgresql://127.0.0.1:" + server.port() + "/tidemark?user=" + user);
         return source;
@@ -122,24 +121,53 @@ class OutboxDatabasesTest extends DatabaseCase {
                 "primary_conninfo = 'host=127.0.0.1 user=postgres port=" + primary.port() + "'\n");
     }
 
+    @Test
+    void shouldRejectASendToADatabaseOfAnotherName() throws IOException, SQLException {
+        LocalPostgres server = server("tenants").create();
+        Files.writeString(server.data().resolve("pg_hba.conf"), "host all all 127.0.0.1/32 trust\n");
+        Sql.run(connect(server.start(), "postgres"), "CREATE DATABASE tenant OWNER tidemark");
+        PGSimpleDataSource tenant = connect(server, "tidemark");
+        tenant.setDatabaseName("tenant");
+        closing(Inbox.open(tenant));
+        Outbox outbox =
+                closing(Outbox.builder(connect(server, "tidemark"), name).start(client));
+
+        Exception e = assertThrows(IllegalStateException.class, () -> send(outbox, tenant, topic.record("k", "no")));
+        assertTrue(e.getMessage().contains("database=tenant, relayDatabase=tidemark"), e::toString);
+        assertEquals(List.of(), Sql.run(tenant, "SELECT id FROM tidemark_outbox"));
+    }
+
     // Both servers have a database of the same name.
     @Test
-    void shouldRejectASendToAnotherTenantButFollowAReplacedDatabase() throws SQLException {
-        DataSource second = connect(server("second").create().start(), "tidemark");
-        AtomicReference<DataSource> standard = new AtomicReference<>(connect(postgres, "tidemark"));
-        DataSource shop = routing(() -> TENANT.get() == null ? standard.get() : TENANT.get());
+    void shouldReportASendToAnotherServerUnlessTheRelayFollows() throws SQLException {
+        LocalPostgres server = server("second").create().start();
+        DataSource second = connect(server, "tidemark");
         closing(Inbox.open(second));
-        Outbox outbox = closing(Outbox.builder(shop, name).start(client));
-        TENANT.set(second);
-        Exception e = assertThrows(IllegalStateException.class, () -> send(outbox, shop, topic.record("k", "no")));
-        assertTrue(e.getMessage().contains("an outbox for each database"), e::toString);
-        assertEquals(List.of(), Sql.run(second, "SELECT id FROM tidemark_outbox"));
-
-        TENANT.remove();
+        AtomicReference<DataSource> standard = new AtomicReference<>(connect(postgres, "tidemark"));
+        Outbox.Builder builder = Outbox.builder(routing(standard::get), name).takeover(Duration.ofSeconds(2));
+        List<String> log = outboxLog();
+        Supplier<Long> reports = () -> log.stream()
+                .filter(line -> line.contains("server=127.0.0.1:" + server.port() + ", topic=" + name))
+                .count();
+        Outbox outbox = closing(builder.start(client));
+        send(outbox, second, topic.record("k", "a"));
+        await(1L, reports);
+        send(outbox, second, topic.record("k", "b"));
         outbox.close();
-        standard.set(second);
-        send(outbox, shop, topic.record("k", "yes"));
-        closing(Outbox.builder(shop, name).start(client));
-        await(List.of("yes"), () -> values(name));
+        assertEquals(2L, reports.get());
+
+        // The second server replaces the first. The send holds the only connection, so the relay cannot notice yet.
+        HikariDataSource replaced = closing(Sql.pool(server.port(), "public"));
+        replaced.setMaximumPoolSize(1);
+        Outbox following = closing(Outbox.builder(routing(standard::get), name).start(client));
+        try (Connection connection = replaced.getConnection()) {
+            standard.set(replaced);
+            connection.setAutoCommit(false);
+            following.send(connection, topic.record("k", "c"));
+            connection.commit();
+        }
+        await(List.of("a", "b", "c"), () -> values(name));
+        following.close();
+        assertEquals(2L, reports.get());
     }
 }
