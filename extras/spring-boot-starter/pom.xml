@@ -123,6 +123,12 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
+      <groupId>jakarta.servlet</groupId>
+      <artifactId>jakarta.servlet-api</artifactId>
+      <version>6.0.0</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-test</artifactId>
       <version>${spring-boot3.version}</version>
@@ -182,6 +188,11 @@
           <groupId>io.tidemark</groupId>
           <artifactId>tidemark-coordination-postgres</artifactId>
           <classifier>fixtures</classifier>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>ch.qos.logback</groupId>
+          <artifactId>logback-classic</artifactId>
           <scope>test</scope>
         </dependency>
         <dependency>

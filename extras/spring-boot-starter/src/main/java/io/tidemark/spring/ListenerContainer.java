@@ -6,11 +6,14 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.text.LogText;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -39,7 +42,12 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
     private final Predicate<Throwable> temporaryErrors;
     private final ObjectProvider<Consumer<Listener.Builder<?>>> customizers;
 
-    /** Has its own lock, because a handler may use it while a stop waits for that handler. */
+    /** Orders starts and stops. Both wait, so a monitor would block the carrier of a virtual thread. */
+    private final Lock lifecycle = new ReentrantLock();
+
+    /** Guards the listeners. A handler may use them while a stop waits for that handler. */
+    private final Lock registry = new ReentrantLock();
+
     private final Map<String, Listener> listeners = new TreeMap<>();
 
     private volatile boolean isRunning;
@@ -60,11 +68,25 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
     }
 
     @Override
-    public synchronized void start() {
+    public void start() {
+        lifecycle.lock();
+        try {
+            startAll();
+        } finally {
+            lifecycle.unlock();
+        }
+    }
+
+    private void startAll() {
         // Checks all methods first, so that none runs in an application that fails to start.
         Map<String, Supplier<Listener>> starts = new LinkedHashMap<>();
+        List<ListenerMethod> methods = new ArrayList<>();
         for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
-            methodsOf(name).forEach((method, annotation) -> prepare(name, method, annotation, starts));
+            methodsOf(name).forEach((method, annotation) -> {
+                ListenerMethod prepared = prepare(name, method, annotation, starts);
+                methods.forEach(prepared::warnOfOtherType);
+                methods.add(prepared);
+            });
         }
         if (beans.getBeanNamesForType(NewTopic.class).length > 0) {
             beans.getBeanProvider(Client.class).ifUnique(client -> topics.create(client, name -> true));
@@ -73,29 +95,38 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
             ReadOnlyErrors.watchTransactions(beans);
         }
         isRunning = true;
-        synchronized (listeners) {
+        registry.lock();
+        try {
             listeners.clear();
             starts.forEach((id, start) -> listeners.put(id, start.get()));
+        } finally {
+            registry.unlock();
+        }
+    }
+
+    private Map<String, Listener> listeners() {
+        registry.lock();
+        try {
+            return new TreeMap<>(listeners);
+        } finally {
+            registry.unlock();
         }
     }
 
     @Override
     public Set<String> ids() {
-        synchronized (listeners) {
-            return Set.copyOf(listeners.keySet());
-        }
+        return Set.copyOf(listeners().keySet());
     }
 
     @Override
     public Listener get(String id) {
-        synchronized (listeners) {
-            Listener listener = listeners.get(id);
-            if (listener == null) {
-                throw new IllegalArgumentException("no listener method has this id, or the application has not started:"
-                        + " id=" + LogText.escape(id) + ", ids=" + listeners.keySet());
-            }
-            return listener;
+        Map<String, Listener> all = listeners();
+        Listener listener = all.get(id);
+        if (listener == null) {
+            throw new IllegalArgumentException("no listener method has this id, or the application has not started:"
+                    + " id=" + LogText.escape(id) + ", ids=" + all.keySet());
         }
+        return listener;
     }
 
     private Map<Method, TidemarkListener> methodsOf(String name) {
@@ -114,7 +145,7 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
         }
     }
 
-    private void prepare(
+    private ListenerMethod prepare(
             String name, Method method, TidemarkListener annotation, Map<String, Supplier<Listener>> starts) {
         Client client = beans.getBeanProvider(Client.class).getIfUnique();
         try {
@@ -128,6 +159,7 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
             if (starts.put(id, () -> handler.start(builder)) != null) {
                 throw new IllegalArgumentException("another method has the same id: id=" + id);
             }
+            return handler;
         } catch (IllegalArgumentException | BeanExpressionException | TypeMismatchException e) {
             throw new InvalidPropertiesException("invalid @TidemarkListener: method="
                     + method.getDeclaringClass().getName() + "." + method.getName() + "; " + e.getMessage());
@@ -141,15 +173,19 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
 
     /** Closes the listeners at the same time, so that their stop timeouts do not add up. */
     @Override
-    public synchronized void stop() {
-        Runner runner = new Runner("tidemark-stop-listener");
-        List<Thread> closing = ids().stream()
-                .map(this::get)
-                .map(listener -> runner.newThread(listener::close))
-                .toList();
-        closing.forEach(Thread::start);
-        closing.forEach(Runner::join);
-        isRunning = false;
+    public void stop() {
+        lifecycle.lock();
+        try {
+            Runner runner = new Runner("tidemark-stop-listener");
+            List<Thread> closing = listeners().values().stream()
+                    .map(listener -> runner.newThread(listener::close))
+                    .toList();
+            closing.forEach(Thread::start);
+            closing.forEach(Runner::join);
+            isRunning = false;
+        } finally {
+            lifecycle.unlock();
+        }
     }
 
     @Override

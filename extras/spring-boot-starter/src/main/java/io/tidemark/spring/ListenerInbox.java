@@ -33,14 +33,15 @@ final class ListenerInbox implements AutoCloseable {
 
     private final ConfigurableListableBeanFactory beans;
     private final @Nullable Duration retention;
-    private @Nullable Inbox inbox;
+    private volatile @Nullable Inbox inbox;
 
     ListenerInbox(ConfigurableListableBeanFactory beans, @Nullable Duration retention) {
         this.beans = beans;
         this.retention = retention;
     }
 
-    synchronized Transactions of(Method method, Class<?> type) {
+    /** The {@link ListenerContainer} makes one call at a time. */
+    Transactions of(Method method, Class<?> type) {
         ApplicationDatabase database = ApplicationDatabase.of(beans);
         TransactionAttribute own =
                 new AnnotationTransactionAttributeSource(false).getTransactionAttribute(method, type);
@@ -72,7 +73,7 @@ final class ListenerInbox implements AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
+    public void close() {
         if (inbox != null) {
             inbox.close();
         }

@@ -48,6 +48,7 @@ final class ListenerMethod {
     private final Method method;
     private final boolean takesMessage;
     private final ResolvableType valueType;
+    private final String topic;
     private final String group;
     private final ListenerInbox.@Nullable Transactions inbox;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
@@ -84,6 +85,7 @@ final class ListenerMethod {
         }
         this.takesMessage = parameter.resolve() == Message.class;
         this.valueType = takesMessage ? parameter.getGeneric(0) : parameter;
+        this.topic = text(annotation.topic());
         this.group = text(annotation.group());
         this.inbox = annotation.inbox() ? openInbox() : null;
     }
@@ -127,6 +129,23 @@ final class ListenerMethod {
         return id.isEmpty() ? beanName + "." + declared.getName() + suffix : id;
     }
 
+    /** Jackson decodes an event as another type without an error if it may ignore the unknown fields. */
+    void warnOfOtherType(ListenerMethod other) {
+        boolean isSameType = valueType.toString().equals(other.valueType.toString());
+        if (topic.equals(other.topic) && group.equals(other.group) && !isSameType) {
+            LOG.warn(
+                    "two listener methods of one group take different types, but divide the topic's partitions, so"
+                            + " each also gets the events of the other's type: topic={}, group={}, methods=[{}({}),"
+                            + " {}({})]; use one method for a common supertype, or a topic for each type",
+                    LogText.escape(topic),
+                    LogText.escape(group),
+                    ClassUtils.getQualifiedMethodName(other.declared),
+                    other.valueType,
+                    ClassUtils.getQualifiedMethodName(declared),
+                    valueType);
+        }
+    }
+
     private String text(String value) {
         String resolved = Objects.requireNonNullElse(new EmbeddedValueResolver(beans).resolveStringValue(value), "");
         if (resolved.contains("${")) {
@@ -145,9 +164,8 @@ final class ListenerMethod {
     /** Applies the annotation's settings to a builder that has the application's defaults. */
     @SuppressWarnings("unchecked") // A value of another type fails the attempt.
     Listener.Builder<Object> builder(Client client, Codecs codecs, Consumer<Listener.Builder<?>> defaults) {
-        String name = text(annotation.topic());
-        ValueCodec<?> codec = Objects.requireNonNullElseGet(codecs.ofTopic(name), () -> codecs.ofParameter(valueType));
-        Listener.Builder<Object> builder = client.listen(Topic.of(name, (ValueCodec<Object>) codec), group);
+        ValueCodec<?> codec = Objects.requireNonNullElseGet(codecs.ofTopic(topic), () -> codecs.ofParameter(valueType));
+        Listener.Builder<Object> builder = client.listen(Topic.of(topic, (ValueCodec<Object>) codec), group);
         defaults.accept(builder);
         ifSet(annotation.workers(), value -> builder.workers(Integer.parseInt(value)));
         ifSet(annotation.attempts(), value -> builder.attempts(Integer.parseInt(value)));

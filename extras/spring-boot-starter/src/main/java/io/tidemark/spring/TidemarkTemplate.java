@@ -18,6 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +45,7 @@ public final class TidemarkTemplate implements AutoCloseable {
     private final Traces traces;
     private final Set<String> prepared = ConcurrentHashMap.newKeySet();
     private final AtomicLong warnAtNs = new AtomicLong(System.nanoTime());
+    private final Lock opening = new ReentrantLock();
     private volatile @Nullable Producer producer;
 
     TidemarkTemplate(Client client, Codecs codecs, TopicBeans topicBeans, Traces traces) {
@@ -105,10 +108,13 @@ public final class TidemarkTemplate implements AutoCloseable {
         if (open != null) {
             return open;
         }
-        synchronized (this) {
+        opening.lock();
+        try {
             open = Objects.requireNonNullElseGet(producer, client::producer);
             producer = open;
             return open;
+        } finally {
+            opening.unlock();
         }
     }
 

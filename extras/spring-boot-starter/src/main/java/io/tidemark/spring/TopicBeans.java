@@ -19,7 +19,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +40,9 @@ final class TopicBeans implements AutoCloseable {
     private final Set<String> attempted = ConcurrentHashMap.newKeySet();
     private final List<Thread> retries = new CopyOnWriteArrayList<>();
 
+    /** Makes a send wait for its topic. A monitor would also block the carrier of a virtual thread. */
+    private final Lock creating = new ReentrantLock();
+
     TopicBeans(ListableBeanFactory beans, boolean hasOutbox) {
         this.beans = beans;
         this.hasOutbox = hasOutbox;
@@ -48,15 +53,19 @@ final class TopicBeans implements AutoCloseable {
         for (NewTopic topic : beans.getBeansOfType(NewTopic.class).values()) {
             if (isWanted.test(topic.name())) {
                 Broker broker = beans.getBeanProvider(Broker.class).getIfUnique();
-                create(
-                        client,
-                        topic,
-                        !hasOutbox && (broker == null || broker.state().isRunning()));
+                boolean mayWait =
+                        !hasOutbox && (broker == null || broker.state().isRunning());
+                creating.lock();
+                try {
+                    create(client, topic, mayWait);
+                } finally {
+                    creating.unlock();
+                }
             }
         }
     }
 
-    private synchronized void create(Client client, NewTopic topic, boolean mayWait) {
+    private void create(Client client, NewTopic topic, boolean mayWait) {
         if (attempted.add(topic.name()) && !(mayWait && attempt(client, topic))) {
             Thread thread = new Runner("tidemark-create-topic").newThread(() -> {
                 long dueNs = System.nanoTime() + (mayWait ? RETRY_NS : 0);

@@ -5,6 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
@@ -20,10 +24,15 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.Topic;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.ValueCodec;
+import io.tidemark.spring.OrderEvents.Cancelled;
+import io.tidemark.spring.OrderEvents.Event;
+import io.tidemark.spring.OrderEvents.Placed;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -33,6 +42,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -206,6 +216,25 @@ final class TidemarkListenerAutoConfigurationTest {
         void on(byte[] receipt) {}
     }
 
+    static class Events extends Orders {
+        @TidemarkListener(topic = "receipts", group = "billing")
+        void onOtherTopic(String receipt) {}
+
+        @TidemarkListener(topic = "orders", group = "same", autoStart = "false")
+        void onOne(Message<Event> event) {}
+
+        @TidemarkListener(topic = "orders", group = "same", batch = "5", autoStart = "false")
+        void onSeveral(List<Event> events) {}
+
+        @TidemarkListener(topic = "orders", group = "split", autoStart = "false")
+        void onPlaced(Placed event) {}
+    }
+
+    static class Cancellations {
+        @TidemarkListener(topic = "${topic:orders}", group = "split", autoStart = "false")
+        void onCancelled(Cancelled event) {}
+    }
+
     private ApplicationContextRunner with(Class<?>... beans) {
         return new ApplicationContextRunner()
                 .withClassLoader(new FilteredClassLoader("org.springframework.boot.health"))
@@ -262,6 +291,39 @@ final class TidemarkListenerAutoConfigurationTest {
             await("the count", () -> listener.waiting() == 1);
             assertEquals("UP", health.health().getStatus().getCode());
         });
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldGiveOneMethodSeveralTypesAndWarnOfAMethodForEach() {
+        Logger logger = (Logger) LoggerFactory.getLogger(TidemarkListener.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.setLevel(Level.WARN);
+        logger.addAppender(log);
+        try {
+            with(OrderEvents.class, Events.class, Cancellations.class).run(context -> {
+                TidemarkTemplate template = context.getBean(TidemarkTemplate.class);
+                Stream.of(new Placed("a", 1), new Cancelled("a"), new Placed("b", 2))
+                        .forEach(event -> template.send("orders", null, event));
+                await(
+                        "the events",
+                        () -> context.getBean(OrderEvents.class).open.equals(Map.of("b", 2)));
+            });
+        } finally {
+            logger.detachAppender(log);
+            logger.setLevel(null);
+        }
+        assertEquals(1, log.list.size(), log.list::toString);
+        String warning = log.list.get(0).getFormattedMessage();
+        assertTrue(warning.matches(".*group=split.*onPlaced.*onCancelled.*"), warning);
+    }
+
+    @Test
+    void shouldShowTheMethodForSeveralTypesInTheGuide() throws IOException {
+        String source = Files.readString(Path.of("src/test/java/io/tidemark/spring/OrderEvents.java"));
+        String guide = Files.readString(Path.of("../../docs/guide/spring-boot.md"));
+        assertTrue(guide.contains(source.substring(source.indexOf("@Service"))));
     }
 
     @Test
