@@ -13,8 +13,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
@@ -23,18 +26,34 @@ final class Codecs {
     /** Bounds the cache of an application that sends to ever new topics. */
     static final int TOPICS_MAX = 10_000;
 
-    private final BeanFactory beans;
+    private final ListableBeanFactory beans;
     private final @Nullable ClassLoader loader;
 
     /** A type argument that a type gives to one of its generic supertypes. */
     private record Argument(Type owner, Class<?> generic, int index) {}
 
+    /** Makes codecs with the application's mapper. */
+    private interface Json {
+        ValueCodec<?> codec(Argument argument);
+    }
+
     private final Map<String, Optional<ValueCodec<?>>> topicCodecs = new ConcurrentHashMap<>();
     private final Map<Class<?>, ValueCodec<?>> classCodecs = new ConcurrentHashMap<>();
 
-    Codecs(BeanFactory beans, @Nullable ClassLoader loader) {
+    private volatile @Nullable Json json;
+    private volatile boolean isPreloaded;
+
+    Codecs(ListableBeanFactory beans, @Nullable ClassLoader loader) {
         this.beans = beans;
         this.loader = loader;
+    }
+
+    /** Creates the beans that {@link #encode} may need, so that it never waits for Spring's lock. */
+    void preload() {
+        topics().forEach(topic -> topicCodecs.putIfAbsent(topic.name(), Optional.of(topic.codec())));
+        beans.getBeansOfType(ValueCodec.class, false, true);
+        findJson();
+        isPreloaded = true;
     }
 
     /** Returns the record for a value, with the codec of its topic or else of its class. Thread-safe. */
@@ -42,7 +61,7 @@ final class Codecs {
     ProducerRecord encode(String topic, @Nullable String key, @Nullable Object value) {
         Optional<ValueCodec<?>> ofTopic = topicCodecs.get(topic);
         if (ofTopic == null) {
-            ofTopic = Optional.ofNullable(ofTopic(topic));
+            ofTopic = Optional.ofNullable(isPreloaded ? null : ofTopic(topic));
             if (topicCodecs.size() < TOPICS_MAX) {
                 topicCodecs.put(topic, ofTopic);
             }
@@ -79,11 +98,13 @@ final class Codecs {
     /** Returns the codec of the {@link Topic} bean with this name, or null. */
     @Nullable
     ValueCodec<?> ofTopic(String name) {
-        Topic<?> topic = beans.<Topic<?>>getBeanProvider(ResolvableType.forClass(Topic.class)).stream()
-                .filter(each -> each.name().equals(name))
-                .findFirst()
-                .orElse(null);
+        Topic<?> topic =
+                topics().filter(each -> each.name().equals(name)).findFirst().orElse(null);
         return topic == null ? null : topic.codec();
+    }
+
+    private Stream<Topic<?>> topics() {
+        return beans.<Topic<?>>getBeanProvider(ResolvableType.forClass(Topic.class)).stream();
     }
 
     /** Returns the codec for the values of a topic. Text and bytes are not JSON. */
@@ -121,9 +142,16 @@ final class Codecs {
         });
     }
 
+    @SuppressWarnings("unchecked") // The bean has that type.
     private <T> @Nullable ValueCodec<T> bean(ResolvableType type) {
-        return beans.<ValueCodec<T>>getBeanProvider(ResolvableType.forClassWithGenerics(ValueCodec.class, type))
-                .getIfAvailable();
+        ResolvableType wanted = ResolvableType.forClassWithGenerics(ValueCodec.class, type);
+        // A provider would create each FactoryBean of an unknown type.
+        String[] names = BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, wanted, true, !isPreloaded);
+        return switch (names.length) {
+            case 0 -> null;
+            case 1 -> (ValueCodec<T>) beans.getBean(names[0]);
+            default -> beans.<ValueCodec<T>>getBeanProvider(wanted).getIfAvailable();
+        };
     }
 
     /** A sender knows only the class of a value, whereas the listener may name its interface. */
@@ -138,17 +166,27 @@ final class Codecs {
         return found != null ? found : inheritedBean(type.getSuperType());
     }
 
+    @SuppressWarnings("unchecked") // The argument is that type.
     private <T> ValueCodec<T> json(String user, ResolvableType type, Argument argument) {
-        boolean has2 = ClassUtils.isPresent("com.fasterxml.jackson.databind.ObjectMapper", loader);
-        boolean has3 = ClassUtils.isPresent("tools.jackson.databind.ObjectMapper", loader);
-        if (has3 && (Jackson3.bean(beans) != null || !has2 || Jackson2.bean(beans) == null)) {
-            return Jackson3.codec(beans, argument);
+        Json found = findJson();
+        if (found == null) {
+            throw new InvalidPropertiesException(user + " has no codec: type=" + type
+                    + "; add Jackson, as with spring-boot-starter-json, or define a ValueCodec bean for the type");
         }
-        if (has2) {
-            return Jackson2.codec(beans, argument);
+        return (ValueCodec<T>) found.codec(argument);
+    }
+
+    private @Nullable Json findJson() {
+        if (json == null) {
+            boolean has2 = ClassUtils.isPresent("com.fasterxml.jackson.databind.ObjectMapper", loader);
+            boolean has3 = ClassUtils.isPresent("tools.jackson.databind.ObjectMapper", loader);
+            if (has3 && (Jackson3.bean(beans) != null || !has2 || Jackson2.bean(beans) == null)) {
+                json = Jackson3.of(beans);
+            } else if (has2) {
+                json = Jackson2.of(beans);
+            }
         }
-        throw new InvalidPropertiesException(user + " has no codec: type=" + type
-                + "; add Jackson, as with spring-boot-starter-json, or define a ValueCodec bean for the type");
+        return json;
     }
 
     private static <T> T orElse(@Nullable T bean, Supplier<T> otherwise) {
@@ -164,12 +202,14 @@ final class Codecs {
                     .getIfUnique();
         }
 
-        static <T> ValueCodec<T> codec(BeanFactory beans, Argument argument) {
+        static Json of(BeanFactory beans) {
             var mapper = orElse(bean(beans), com.fasterxml.jackson.databind.ObjectMapper::new);
-            var resolved = mapper.getTypeFactory()
-                    .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
-            var reader = mapper.readerFor(resolved);
-            return ValueCodec.of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
+            return argument -> {
+                var resolved = mapper.getTypeFactory()
+                        .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
+                var reader = mapper.readerFor(resolved);
+                return ValueCodec.<Object>of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
+            };
         }
     }
 
@@ -182,12 +222,14 @@ final class Codecs {
                     .getIfUnique();
         }
 
-        static <T> ValueCodec<T> codec(BeanFactory beans, Argument argument) {
+        static Json of(BeanFactory beans) {
             var mapper = orElse(bean(beans), tools.jackson.databind.ObjectMapper::new);
-            var resolved = mapper.getTypeFactory()
-                    .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
-            var reader = mapper.readerFor(resolved);
-            return ValueCodec.of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
+            return argument -> {
+                var resolved = mapper.getTypeFactory()
+                        .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
+                var reader = mapper.readerFor(resolved);
+                return ValueCodec.<Object>of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
+            };
         }
     }
 }

@@ -7,6 +7,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.ListenerStatus;
 import io.tidemark.coordination.EnsembleMember;
+import io.tidemark.jdbc.Outbox;
 import io.tidemark.jdbc.OutboxStatus;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.statemachine.MachineStatus;
@@ -49,7 +50,7 @@ final class HealthCheck {
             ObjectProvider<Broker> brokers,
             ObjectProvider<Client> clients,
             ObjectProvider<Replicated<?, ?>> machines,
-            ObjectProvider<TidemarkOutbox> outboxes) {
+            ObjectProvider<ManagedOutbox> outboxes) {
         Supplier<Result> base = of(brokers, clients);
         return () -> withListeners(
                 withMachines(
@@ -62,7 +63,8 @@ final class HealthCheck {
         return WORST_FIRST.indexOf(second) < WORST_FIRST.indexOf(first) ? second : first;
     }
 
-    private static Result withOutbox(Result base, @Nullable TidemarkOutbox outbox) {
+    private static Result withOutbox(Result base, @Nullable ManagedOutbox managed) {
+        Outbox outbox = managed == null ? null : managed.outbox();
         if (outbox == null) {
             return base;
         }

@@ -5,6 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.core.PriorityOrdered;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
@@ -18,11 +19,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * <p>It watches each manager from its creation, because a transaction can begin before the outbox has started.
  * Thread-safe.
  */
-final class OutboxTransactions implements BeanPostProcessor {
+final class OutboxTransactions implements BeanPostProcessor, PriorityOrdered {
     /** The writable transactions, by Spring's holder of their connection. */
     private final Map<Object, OpenTransaction> transactions = new ConcurrentHashMap<>();
 
-    private volatile Runnable beforeBegin = () -> {};
+    /** Spring creates the post-processors on the thread that starts the context. */
+    private final Thread contextThread = Thread.currentThread();
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
@@ -30,6 +32,12 @@ final class OutboxTransactions implements BeanPostProcessor {
             watch(manager);
         }
         return bean;
+    }
+
+    /** It precedes the application's post-processors, which may need a manager. */
+    @Override
+    public int getOrder() {
+        return LOWEST_PRECEDENCE;
     }
 
     /** Idempotent. */
@@ -40,9 +48,8 @@ final class OutboxTransactions implements BeanPostProcessor {
         }
     }
 
-    /** Sets what runs before each writable transaction takes its connection. */
-    void beforeBegin(Runnable action) {
-        beforeBegin = action;
+    boolean isContextThread() {
+        return Thread.currentThread().equals(contextThread);
     }
 
     /** Returns this thread's writable transaction on a data source. */
@@ -54,13 +61,6 @@ final class OutboxTransactions implements BeanPostProcessor {
 
     /** Records the transactions of one manager. */
     private record BeginListener(OutboxTransactions owner, DataSource source) implements TransactionExecutionListener {
-        @Override
-        public void beforeBegin(TransactionExecution transaction) {
-            if (!transaction.isReadOnly()) {
-                owner.beforeBegin.run();
-            }
-        }
-
         @Override
         public void afterBegin(TransactionExecution begun, @Nullable Throwable failure) {
             Object holder = TransactionSynchronizationManager.getResource(source);

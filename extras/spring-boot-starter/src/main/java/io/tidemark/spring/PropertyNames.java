@@ -109,8 +109,7 @@ final class PropertyNames {
             SPRING_BOOT
                     .define("tidemark.outbox.adopt-rows", false)
                     .describedAs("True makes a starting instance take the outbox's rows that wait for other clusters."
-                            + " Set it only if each start replaces the cluster, as with one broker on an ephemeral"
-                            + " disk"));
+                            + " Set it only while a new cluster replaces a lost one"));
     static final ConfigKey INBOX_RETENTION = add(
             Target.STARTER,
             SPRING_BOOT

@@ -86,7 +86,7 @@ public final class TidemarkActuatorAutoConfiguration {
                 ObjectProvider<Broker> brokers,
                 ObjectProvider<Client> clients,
                 ObjectProvider<Replicated<?, ?>> machines,
-                ObjectProvider<TidemarkOutbox> outboxes) {
+                ObjectProvider<ManagedOutbox> outboxes) {
             Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients, machines, outboxes);
             return () -> {
                 HealthCheck.Result result = check.get();
@@ -109,7 +109,7 @@ public final class TidemarkActuatorAutoConfiguration {
                 ObjectProvider<Broker> brokers,
                 ObjectProvider<Client> clients,
                 ObjectProvider<Replicated<?, ?>> machines,
-                ObjectProvider<TidemarkOutbox> outboxes) {
+                ObjectProvider<ManagedOutbox> outboxes) {
             Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients, machines, outboxes);
             return () -> {
                 HealthCheck.Result result = check.get();
@@ -139,13 +139,11 @@ public final class TidemarkActuatorAutoConfiguration {
             return TidemarkMetrics.of(client, "default");
         }
 
-        /** Finds the outbox late, because its data source may need the registry. */
         @Bean(BeanNames.PREFIX + "tidemarkOutboxMetrics")
         @Conditional(Conditions.OutboxConfigured.class)
-        MeterBinder tidemarkOutboxMetrics(ObjectProvider<TidemarkOutbox> outbox, TidemarkProperties properties) {
-            Supplier<Number> ageMs =
-                    () -> outbox.getObject().status().oldestAge().toMillis();
-            Supplier<Number> otherRows = () -> outbox.getObject().otherClusters().stream()
+        MeterBinder tidemarkOutboxMetrics(ManagedOutbox outbox, TidemarkProperties properties) {
+            Supplier<Number> ageMs = () -> outbox.status().oldestAge().toMillis();
+            Supplier<Number> otherRows = () -> outbox.otherClusters().stream()
                     .mapToLong(other -> other.rows())
                     .sum();
             return registry -> {

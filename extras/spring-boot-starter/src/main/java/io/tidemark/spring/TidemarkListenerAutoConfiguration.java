@@ -21,11 +21,8 @@ import org.springframework.util.function.SingletonSupplier;
 /** Runs the {@link TidemarkListener} methods, creates the topics of beans, and provides the beans that send. */
 @AutoConfiguration(after = TidemarkAutoConfiguration.class)
 @Conditional(Conditions.Enabled.class)
-@Import(BeanNames.class)
+@Import({BeanNames.class, OutboxStart.BeforeFilters.class})
 public final class TidemarkListenerAutoConfiguration {
-    /** Stands for the start of the outbox, so that Spring can order it. */
-    record OutboxStart() {}
-
     TidemarkListenerAutoConfiguration() {}
 
     @Bean(BeanNames.PREFIX + "tidemarkTraces")
@@ -53,11 +50,20 @@ public final class TidemarkListenerAutoConfiguration {
         return new OutboxTransactions();
     }
 
+    @Bean(BeanNames.PREFIX + "tidemarkManagedOutbox")
+    @Conditional(Conditions.OutboxConfigured.class)
+    ManagedOutbox tidemarkManagedOutbox(
+            ConfigurableListableBeanFactory beans,
+            TidemarkProperties properties,
+            Traces traces,
+            OutboxTransactions transactions) {
+        return new ManagedOutbox(beans, properties, traces, transactions);
+    }
+
     @Bean(TidemarkOutbox.BEAN)
     @Conditional(Conditions.OutboxConfigured.class)
-    TidemarkOutbox tidemarkOutbox(
-            Client client, ConfigurableListableBeanFactory beans, Traces traces, OutboxTransactions transactions) {
-        return new TidemarkOutbox(client, beans, traces, transactions);
+    TidemarkOutbox tidemarkOutbox(Client client, ManagedOutbox managed) {
+        return managed.newBean(client);
     }
 
     /** Not lazy, because the rows of an earlier run may wait. */
@@ -65,9 +71,8 @@ public final class TidemarkListenerAutoConfiguration {
     @Lazy(false)
     @DependsOnDatabaseInitialization
     @Conditional(Conditions.OutboxConfigured.class)
-    OutboxStart tidemarkOutboxStart(TidemarkProperties properties, ConfigurableListableBeanFactory beans) {
-        beans.getBean(TidemarkOutbox.BEAN, TidemarkOutbox.class).start(properties);
-        return new OutboxStart();
+    OutboxStart tidemarkOutboxStart(ManagedOutbox managed) {
+        return new OutboxStart(managed);
     }
 
     @Bean(BeanNames.PREFIX + "tidemarkInbox")

@@ -6,7 +6,7 @@ import io.tidemark.statemachine.Replicated;
 import io.tidemark.statemachine.StateMachine;
 import java.util.function.Consumer;
 import org.springframework.aop.framework.AopProxyUtils;
-import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -32,7 +32,7 @@ public final class TidemarkMachineAutoConfiguration {
             ObjectProvider<Broker> brokers,
             ObjectProvider<Client> clients,
             ObjectProvider<Consumer<Replicated.Builder>> customizers,
-            BeanFactory beans) {
+            ListableBeanFactory beans) {
         StateMachine<?, ?> machine = machines.getIfUnique();
         Client client = clients.getIfUnique();
         if (machine == null || client == null) {
@@ -51,7 +51,7 @@ public final class TidemarkMachineAutoConfiguration {
     }
 
     private static <C, R> Replicated<C, R> start(
-            Replicated.Builder builder, StateMachine<C, R> machine, BeanFactory beans) {
+            Replicated.Builder builder, StateMachine<C, R> machine, ListableBeanFactory beans) {
         Class<?> type = AopProxyUtils.ultimateTargetClass(machine);
         Codecs codecs = new Codecs(beans, type.getClassLoader());
         return builder.start(machine, codecs.<C>ofMachine(type, 0), codecs.<R>ofMachine(type, 1));

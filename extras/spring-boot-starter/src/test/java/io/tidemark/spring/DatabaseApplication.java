@@ -32,7 +32,10 @@ import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 
-/** An application with two databases. Its profile selects JDBC behind a lazy proxy, or JPA. */
+/**
+ * An application with two databases. Its profile selects JDBC behind a lazy proxy, JPA, or the
+ * manager of a parent context.
+ */
 @EnableTransactionManagement
 @ImportAutoConfiguration({
     TidemarkAutoConfiguration.class,
@@ -54,7 +57,7 @@ class DatabaseApplication {
     }
 
     @Bean(MANAGER)
-    @Profile("!jpa")
+    @Profile("!jpa & !child")
     JdbcTransactionManager jdbcManager(DataSource pool) {
         return new JdbcTransactionManager(new LazyConnectionDataSourceProxy(pool));
     }

@@ -9,11 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.springframework.transaction.annotation.Propagation.REQUIRED;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationRegistry;
-import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Listener;
@@ -23,21 +21,14 @@ import io.tidemark.client.MessageHandler;
 import io.tidemark.client.ResendOptions;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
-import io.tidemark.coordination.postgres.fixture.LocalPostgres;
 import io.tidemark.spring.DatabaseApplication.Account;
-import io.tidemark.statemachine.Replicated;
-import io.tidemark.testing.OptionalProgram;
 import jakarta.persistence.EntityManagerFactory;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
@@ -47,15 +38,11 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
-import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.Qualifier;
-import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.NestedExceptionUtils;
-import org.springframework.core.ResolvableType;
 import org.springframework.dao.DataAccessException;
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -73,14 +60,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** The outbox and the inbox on a real PostgreSQL server. */
 @Tag("slow")
-class TidemarkOutboxTest {
-    @TempDir
-    static Path directory;
-
-    private static LocalPostgres postgres;
-    private static String url;
-    private static JdbcTemplate sql;
-
+class TidemarkOutboxTest extends DatabaseCase {
     record Order(String id) {}
 
     /** What a test makes the listeners do, and what they have seen. */
@@ -133,69 +113,6 @@ class TidemarkOutboxTest {
         void batch(List<Order> orders) {
             orders.forEach(order -> jdbc.update("INSERT INTO bills VALUES ('batch', ?)", order.id()));
         }
-    }
-
-    @BeforeAll
-    static void startDatabase() throws IOException {
-        OptionalProgram.require(LocalPostgres.program().map(Path::toString).orElse("postgres"), LocalPostgres.ADVICE);
-        postgres = new LocalPostgres(directory.resolve("postgres"), freePort())
-                .create()
-                .start();
-        url = "jdbc:postgresql://127.0.0.1:" + postgres.port() + "/tidemark?user=tidemark";
-        sql = new JdbcTemplate(new DriverManagerDataSource(url));
-        sql.execute("ALTER ROLE tidemark SET synchronous_commit = on; CREATE TABLE bills (who text, id text);"
-                + " CREATE TABLE account AS SELECT 1 AS id, 0 AS version, 0 AS cents");
-    }
-
-    @AfterAll
-    static void stopDatabase() {
-        if (postgres != null) {
-            postgres.close();
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
-        }
-    }
-
-    private static ConfigurableApplicationContext run(List<Class<?>> beans, String... settings) {
-        SpringApplication application = new SpringApplication(DatabaseApplication.class);
-        application.addPrimarySources(beans);
-        application.setDefaultProperties(Map.of(
-                "url",
-                url,
-                "spring.main.lazy-initialization",
-                true,
-                "spring.main.banner-mode",
-                "off",
-                "management.health.tidemark.enabled",
-                false,
-                "tidemark.broker-id",
-                1,
-                "tidemark.coordination",
-                "local:",
-                "tidemark.data-directory",
-                directory + "/${random.uuid}",
-                "tidemark.listener-temporary-errors",
-                "none"));
-        return application.run(settings);
-    }
-
-    private static Supplier<HealthCheck.Result> healthOf(ConfigurableApplicationContext context) {
-        return HealthCheck.of(
-                context.getBeanProvider(Broker.class),
-                context.getBeanProvider(Client.class),
-                context.getBeanProvider(ResolvableType.forClass(Replicated.class)),
-                context.getBeanProvider(TidemarkOutbox.class));
-    }
-
-    private static SimpleMeterRegistry metersOf(ConfigurableApplicationContext context) {
-        SimpleMeterRegistry meters = new SimpleMeterRegistry();
-        context.getBean(BeanNames.PREFIX + "tidemarkOutboxMetrics", MeterBinder.class)
-                .bindTo(meters);
-        return meters;
     }
 
     @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -586,12 +503,5 @@ class TidemarkOutboxTest {
         assertFails("join the transaction", Elsewhere.class);
         assertFails("must return void", Later.class);
         assertFails("such as 14d", Elsewhere.class, "--tidemark.inbox.retention=14");
-    }
-
-    private static void assertFails(String advice, Class<?> bean, String... settings) {
-        Throwable failure = assertThrows(
-                RuntimeException.class, () -> run(List.of(bean), settings).close());
-        String message = NestedExceptionUtils.getMostSpecificCause(failure).getMessage();
-        assertTrue(message.contains(advice), message);
     }
 }
