@@ -17,6 +17,7 @@ import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.tail.ReaderStarts;
 import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Mutex;
 import io.tidemark.log.write.LogFlusher;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -38,6 +39,7 @@ import java.util.regex.Pattern;
  * <p>If the file is corrupt, missing or an older copy, they throw {@link CorruptLogException} until it is restored or
  * the log is salvaged.
  */
+@SuppressWarnings("try") // A Mutex is only entered and left.
 public final class LogPositions {
     /**
      * The name of the position that {@linkplain Log#salvage salvage} adds at the log start when it has lost positions.
@@ -60,7 +62,7 @@ public final class LogPositions {
     private final Path directory;
     private final PositionsFile file;
     private final ReaderStarts starts;
-    private final Object lock = new Object();
+    private final Mutex lock = new Mutex();
     /** The position of the latest tail of each name. Guarded by {@code lock}. */
     private final Map<String, TailPosition> tails = new HashMap<>();
     /** The number of tails at which the closed ones are removed. */
@@ -101,7 +103,7 @@ public final class LogPositions {
     public void commit(String name, long offset) {
         requireName(name);
         LogContext.requireOffset(offset);
-        synchronized (lock) {
+        try (Mutex unused = enter()) {
             final Map<String, Long> positions = new TreeMap<>(read());
             requireNotTruncated(name, offset);
             flusher.writeHeldBelow(offset);
@@ -146,7 +148,7 @@ public final class LogPositions {
 
     /** Returns a snapshot of all positions, sorted by name. */
     public Map<String, Long> all() {
-        synchronized (lock) {
+        try (Mutex unused = enter()) {
             return read();
         }
     }
@@ -157,7 +159,7 @@ public final class LogPositions {
      * truncated, and {@link MissedTombstonesException} if compaction has removed tombstones that the reader needs.
      */
     public LogTail tail(String name) {
-        synchronized (lock) {
+        try (Mutex unused = enter()) {
             final OptionalLong committed = committed(name);
             final LogView view = segments.view();
             // A truncation may be waiting for the lock to lower the stored position.
@@ -184,7 +186,7 @@ public final class LogPositions {
     /** Durably removes a position, and returns whether it existed. */
     public boolean delete(String name) {
         requireName(name);
-        synchronized (lock) {
+        try (Mutex unused = enter()) {
             final boolean existed = read().containsKey(name);
             if (existed || isUncertain) {
                 final Map<String, Long> positions = new TreeMap<>(read());
@@ -208,7 +210,7 @@ public final class LogPositions {
      * @return the log start offset
      */
     public long deleteConsumedRecords() {
-        synchronized (lock) {
+        try (Mutex unused = enter()) {
             final Map<String, Long> positions = read();
             if (isUncertain) {
                 write(positions);
@@ -229,7 +231,7 @@ public final class LogPositions {
 
     /** Lowers positions to the log end. Runs at open and after a truncation, before any offset can be reused. */
     void lowerToEnd() {
-        synchronized (lock) {
+        try (Mutex unused = lock.enter()) {
             try {
                 file.deleteTemporary();
                 final Map<String, Long> positions =
@@ -269,13 +271,17 @@ public final class LogPositions {
 
     /** Waits for a write in progress, which must not outlast the directory lock. The log is closed. */
     void close() {
-        synchronized (lock) {
+        try (Mutex unused = lock.enter()) {
             tails.clear();
         }
     }
 
-    private Map<String, Long> read() {
+    private Mutex enter() {
         Headroom.requireStack();
+        return lock.enter();
+    }
+
+    private Map<String, Long> read() {
         status.requireOpen();
         try {
             return file.current(flushPoint.bounds().get(Bound.POSITIONS_SUM));

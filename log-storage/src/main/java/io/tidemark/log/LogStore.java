@@ -40,6 +40,7 @@ import io.tidemark.log.store.StoreMetadata;
 import io.tidemark.log.store.StoreRecovery;
 import io.tidemark.log.store.StoreScrubber;
 import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Mutex;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -88,6 +89,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Errors.</b> A failed log does not affect the others. It prevents the clean shutdown marker from being written,
  * so the next start runs recovery.
  */
+@SuppressWarnings("try") // A Mutex is only entered and left.
 public final class LogStore implements AutoCloseable {
 
     private final Path directory;
@@ -428,7 +430,7 @@ public final class LogStore implements AutoCloseable {
             if (logs.get(tp) != null) {
                 throw new IllegalStateException("log is open: log=" + tp + "; close it first");
             }
-            synchronized (directories.monitorOf(tp)) {
+            try (Mutex unusedName = directories.lockOf(tp).enter()) {
                 return step.run();
             }
         } catch (final IOException e) {
@@ -620,7 +622,8 @@ public final class LogStore implements AutoCloseable {
      */
     public void saveReplicaMetadata(TopicPartition tp, UUID topicId, String text) {
         Objects.requireNonNull(text, "text");
-        synchronized (cycles) {
+        Headroom.requireStack();
+        try (Mutex unused = cycles.lock().enter()) {
             requireOpen();
             try {
                 final OpenLog log = logs.get(tp);
@@ -737,9 +740,9 @@ public final class LogStore implements AutoCloseable {
             throw new IllegalStateException("log is being opened: log=" + tp + "; wait for that first");
         }
         try {
-            synchronized (cycles) {
+            try (Mutex unused = cycles.lock().enter()) {
                 requireOpen();
-                synchronized (directories.monitorOf(tp)) {
+                try (Mutex unusedName = directories.lockOf(tp).enter()) {
                     loader.discard(tp, topicId);
                     return removal.remove(tp, topicId, logs.get(tp), suffix);
                 }
@@ -821,6 +824,7 @@ public final class LogStore implements AutoCloseable {
      * @return the number of work items completed
      */
     public int maintain() {
+        Headroom.requireStack();
         listeners.failureListeners().run();
         return cycles.run();
     }
@@ -847,15 +851,14 @@ public final class LogStore implements AutoCloseable {
         release(() -> closeAll(executor));
     }
 
-    /** The first thread to get the monitor does the work, so a listener never waits for a close that waits for it. */
-    @SuppressWarnings("try") // Only the closing matters.
+    /** The first thread to get the lock does the work, so a listener never waits for a close that waits for it. */
     private void release(Runnable work) {
         Headroom.requireStack();
         cycles.close();
         awaitOpenings();
         try {
-            synchronized (cycles) {
-                try (Closeable unused = lock) {
+            try (Mutex unused = cycles.lock().enter()) {
+                try (Closeable unusedFile = lock) {
                     if (!isReleased) {
                         isReleased = true;
                         memory.close();

@@ -6,6 +6,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.coordination.local.LocalStore;
+import io.tidemark.coordination.thread.Runner;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.agrona.CloseHelper;
@@ -296,7 +296,7 @@ public final class TidemarkCluster
                 if (attempt == DELETE_ATTEMPTS_MAX) {
                     throw inUse;
                 }
-                LockSupport.parkNanos(DELETE_PAUSE_NS);
+                Runner.pause(DELETE_PAUSE_NS);
             }
         }
     }

@@ -120,7 +120,7 @@ public final class ArchiveOwnership {
 
     /**
      * Attaches the log. A location that it has not used before is checked and claimed at once, so that a wrong one is
-     * an error and is not stored. A log that may be behind its archive catches up. The caller holds the flush lock.
+     * an error and is not stored. A log that may be behind its archive catches up. No other thread can see the log yet.
      *
      * @param wasUsed whether the stored settings have the location, which must then have the archive
      * @return null if the uploader has to {@link #resume}

@@ -4,6 +4,7 @@ import io.tidemark.log.archive.remote.ClosePace;
 import io.tidemark.log.archive.remote.StoreThreads;
 import io.tidemark.log.runtime.Job;
 import io.tidemark.log.runtime.Scheduler;
+import io.tidemark.log.thread.Signal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -37,6 +38,7 @@ public final class ArchiveThreads {
     private static final int MISSED_STORES_MAX = 2;
 
     private final Scheduler scheduler;
+    private final Signal stepEnds = new Signal();
     private final StoreThreads threads = new StoreThreads();
     private final long originNs = SystemNanoClock.INSTANCE.nanoTime();
 
@@ -210,7 +212,7 @@ public final class ArchiveThreads {
                 thread = null;
                 dueNs = Math.min(dueNs, delayNs == Job.NEVER ? Job.NEVER : nowNs + delayNs);
                 wakeDispatcher();
-                ArchiveThreads.this.notifyAll();
+                stepEnds.wakeAll();
             }
         }
 
@@ -277,25 +279,17 @@ public final class ArchiveThreads {
                 }
                 last = turns.isEmpty() ? Objects.requireNonNull(dispatcher) : null;
                 dispatcher = turns.isEmpty() ? null : dispatcher;
-                awaitStep();
             }
+            stepEnds.awaitUninterruptibly(this::hasNoOtherStep, Long.MAX_VALUE);
             if (last != null) {
                 scheduler.cancel(last);
             }
             share.leave();
         }
 
-        private void awaitStep() {
-            boolean isInterrupted = false;
-            while (isRunning && thread != Thread.currentThread()) {
-                try {
-                    ArchiveThreads.this.wait();
-                } catch (final InterruptedException e) {
-                    isInterrupted = true;
-                }
-            }
-            if (isInterrupted) {
-                Thread.currentThread().interrupt();
+        private boolean hasNoOtherStep() {
+            synchronized (ArchiveThreads.this) {
+                return !isRunning || thread == Thread.currentThread();
             }
         }
     }

@@ -10,14 +10,13 @@ import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.StoreClock;
+import io.tidemark.log.thread.Signal;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
 
 /** Tells the application, its waiting calls and the platform logger how a log's uploads are going. Thread-safe. */
@@ -27,6 +26,7 @@ final class UploadProgress {
     private final LogContext context;
     private final LogSegments segments;
     private final StoreClock clock;
+    private final Signal changed = new Signal();
     private final AtomicReference<@Nullable BiConsumer<Level, String>> listener = new AtomicReference<>();
 
     // Guarded by this.
@@ -120,7 +120,7 @@ final class UploadProgress {
         completeAtMs = timeMs;
         state = RemoteStatus.State.ACTIVE;
         error = null;
-        notifyAll();
+        changed.wakeAll();
     }
 
     void succeeded() {
@@ -130,7 +130,7 @@ final class UploadProgress {
             error = null;
             hasRecovered = hasWarned;
             hasWarned = false;
-            notifyAll();
+            changed.wakeAll();
         }
         if (hasRecovered) {
             log(Level.INFO, "uploads continue");
@@ -151,7 +151,7 @@ final class UploadProgress {
             mustWarn = isFinal || clock.nowMs() >= warnAtMs;
             warnAtMs = mustWarn ? clock.nowMs() + WARNING_INTERVAL_MS : warnAtMs;
             hasWarned |= mustWarn;
-            notifyAll();
+            changed.wakeAll();
         }
         if (mustWarn) {
             log(
@@ -203,34 +203,34 @@ final class UploadProgress {
     }
 
     /** Waits for a round. Returns false after the timeout, a fence or a close, or optionally the next failure. */
-    synchronized boolean awaitRound(long ticket, long timeoutNs, boolean endsAtFailure) throws InterruptedException {
-        final long known = failures;
+    boolean awaitRound(long ticket, long timeoutNs, boolean endsAtFailure) throws InterruptedException {
+        final long known;
+        synchronized (this) {
+            known = failures;
+        }
         await(() -> served >= ticket || (endsAtFailure && failures != known), timeoutNs);
-        return served >= ticket;
+        return isServed(ticket);
     }
 
     /** Waits for the round of a close. Returns false if it has neither ended nor failed. */
-    synchronized boolean awaitLast(long ticket, long timeoutNs) throws InterruptedException {
-        final BooleanSupplier hasEnded = () -> served >= ticket || failures != failuresAtClose;
-        await(hasEnded, timeoutNs);
-        return hasEnded.getAsBoolean() || isClosed || isFenced();
+    boolean awaitLast(long ticket, long timeoutNs) throws InterruptedException {
+        return await(() -> served >= ticket || failures != failuresAtClose, timeoutNs);
     }
 
-    synchronized void awaitFirstReply(long timeoutNs) throws InterruptedException {
+    void awaitFirstReply(long timeoutNs) throws InterruptedException {
         await(() -> state != RemoteStatus.State.CONNECTING, timeoutNs);
     }
 
-    private void await(BooleanSupplier isDone, long timeoutNs) throws InterruptedException {
-        final long startNs = SystemNanoClock.INSTANCE.nanoTime();
-        long leftNs = timeoutNs;
-        while (!isDone.getAsBoolean() && !isClosed && !isFenced() && leftNs > 0) {
-            TimeUnit.NANOSECONDS.timedWait(this, leftNs);
-            leftNs = timeoutNs - (SystemNanoClock.INSTANCE.nanoTime() - startNs);
-        }
+    private boolean await(BooleanSupplier isDone, long timeoutNs) throws InterruptedException {
+        return changed.await(() -> needsNoWait(isDone), timeoutNs);
+    }
+
+    private synchronized boolean needsNoWait(BooleanSupplier isDone) {
+        return isDone.getAsBoolean() || isClosed || isFenced();
     }
 
     synchronized void close() {
         isClosed = true;
-        notifyAll();
+        changed.wakeAll();
     }
 }

@@ -80,41 +80,40 @@ public final class StoredSettings {
     }
 
     /**
-     * Applies the stored settings, before maintenance can see the log.
+     * Applies the stored settings, before any other thread can see the log. It holds no monitor, because it may wait for
+     * the archive.
      *
      * @param mayDefer whether a new log may store its defaults when it closes, so that creating it needs no fsync
      * @param archive what the log knows about its archive, if it has one
      * @param connect runs when the settings apply; if it throws, they are not stored
      */
     public void open(boolean mayDefer, @Nullable RemoteFile archive, Connection connect) throws IOException {
-        synchronized (status.flushLock()) {
-            final LogConfig given = settings.config();
-            generation = flushPoint.bounds().get(Bound.SETTINGS_GENERATION);
-            final boolean hasFile = generation > 0 || has(LogFile.SETTINGS.text());
-            final Map<String, String> stored = readCurrent();
-            final Map<String, String> base = stored != null ? stored : hasFile ? corrupt() : adopted(given);
-            final Map<String, String> next = merged(base, given);
-            if (archive != null) {
-                next.putIfAbsent(SettingsFile.REMOTE, archive.location());
-                requireLocalIfCompacted(archive, base, next);
-            }
-            apply(given, next);
-            connect.run(stored == null ? null : stored.get(SettingsFile.REMOTE));
-            if (!next.containsKey(SettingsFile.POLICY)) {
-                warn(
-                        "the cleanup policy of the log is unknown, so nothing is deleted or compacted",
-                        "; open it once with LogConfig.Builder.cleanupPolicy");
-            }
-            if (stored != null) {
-                reportChanges(stored, next);
-            }
-            // A corrupt file and a broker's directory stay as they are until the application sets something.
-            final boolean isNothingSet = given.explicitSettings().isEmpty();
-            isUnwritten = !next.equals(stored)
-                    && !(isNothingSet && (hasFile || has(LogFile.REPLICA.text()) || isInBrokerDirectory()));
-            if (!(mayDefer && isNothingSet && segments.view().endOffset() == 0)) {
-                writeOrRetry();
-            }
+        final LogConfig given = settings.config();
+        generation = flushPoint.bounds().get(Bound.SETTINGS_GENERATION);
+        final boolean hasFile = generation > 0 || has(LogFile.SETTINGS.text());
+        final Map<String, String> stored = readCurrent();
+        final Map<String, String> base = stored != null ? stored : hasFile ? corrupt() : adopted(given);
+        final Map<String, String> next = merged(base, given);
+        if (archive != null) {
+            next.putIfAbsent(SettingsFile.REMOTE, archive.location());
+            requireLocalIfCompacted(archive, base, next);
+        }
+        apply(given, next);
+        connect.run(stored == null ? null : stored.get(SettingsFile.REMOTE));
+        if (!next.containsKey(SettingsFile.POLICY)) {
+            warn(
+                    "the cleanup policy of the log is unknown, so nothing is deleted or compacted",
+                    "; open it once with LogConfig.Builder.cleanupPolicy");
+        }
+        if (stored != null) {
+            reportChanges(stored, next);
+        }
+        // A corrupt file and a broker's directory stay as they are until the application sets something.
+        final boolean isNothingSet = given.explicitSettings().isEmpty();
+        isUnwritten = !next.equals(stored)
+                && !(isNothingSet && (hasFile || has(LogFile.REPLICA.text()) || isInBrokerDirectory()));
+        if (!(mayDefer && isNothingSet && segments.view().endOffset() == 0)) {
+            writeOrRetry();
         }
     }
 

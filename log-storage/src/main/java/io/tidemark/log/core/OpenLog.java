@@ -28,6 +28,7 @@ import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.state.SizeLimit;
 import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Mutex;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.log.write.ActiveSegment;
 import io.tidemark.log.write.BackgroundFlush;
@@ -52,6 +53,7 @@ import org.jspecify.annotations.Nullable;
  * One open log: composes its parts, maintains it and closes it. The methods of maintenance belong to the maintenance
  * thread; all others are thread-safe unless stated otherwise.
  */
+@SuppressWarnings("try") // A Mutex is only entered and left.
 public final class OpenLog implements SizeLimit.Counted {
     private static final long DESCRIPTOR_RETRY_MS = 100;
     /** A large store checks a log that has not changed only once a second, which would make its flush late. */
@@ -92,7 +94,7 @@ public final class OpenLog implements SizeLimit.Counted {
     private final LogCleaner cleaner;
     private final StoredSettings storedSettings;
     /** Held while the log closes, so that a second close waits. Taken before the locks of the writer and of flushes. */
-    private final Object closeLock = new Object();
+    private final Mutex closeLock = new Mutex();
 
     private final AtomicReference<@Nullable Object> handle = new AtomicReference<>();
     private volatile @Nullable Archive archive;
@@ -285,7 +287,8 @@ public final class OpenLog implements SizeLimit.Counted {
 
     /** Runs an action unless the log is closed, and delays a close until it is done. */
     public void whileOpen(Runnable action) {
-        synchronized (closeLock) {
+        Headroom.requireStack();
+        try (Mutex unused = closeLock.enter()) {
             status.requireOpen();
             action.run();
         }
@@ -421,7 +424,7 @@ public final class OpenLog implements SizeLimit.Counted {
 
     /** Whether the caller is a callback of its own close, which cannot be waited for. */
     public boolean isClosingThread() {
-        return Thread.holdsLock(closeLock);
+        return closeLock.isHeldByCaller();
     }
 
     /** See {@code Log.close}. The caller has checked its stack. */
@@ -429,7 +432,7 @@ public final class OpenLog implements SizeLimit.Counted {
         if (isClosingThread()) {
             return;
         }
-        synchronized (closeLock) {
+        try (Mutex unused = closeLock.enter()) {
             if (isReleased) {
                 return;
             }
@@ -518,7 +521,7 @@ public final class OpenLog implements SizeLimit.Counted {
 
     /** Releases files and mappings without writing anything, like a process crash. Waits for an append in progress. */
     public void abandon() throws IOException {
-        synchronized (closeLock) {
+        try (Mutex unused = closeLock.enter()) {
             if (status.isClosed()) {
                 return;
             }

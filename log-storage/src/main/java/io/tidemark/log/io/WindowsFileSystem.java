@@ -1,5 +1,6 @@
 package io.tidemark.log.io;
 
+import io.tidemark.log.thread.Runner;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 
 /**
@@ -168,7 +168,7 @@ public final class WindowsFileSystem extends ForwardingFileSystem {
                     throw inUse(call, e, waitedMs);
                 }
             }
-            pause(pauseMs);
+            Runner.pause(TimeUnit.MILLISECONDS.toNanos(pauseMs));
             waitedMs += pauseMs;
         }
     }
@@ -187,13 +187,5 @@ public final class WindowsFileSystem extends ForwardingFileSystem {
             System.getLogger(WindowsFileSystem.class.getName()).log(System.Logger.Level.WARNING, message);
         }
         return new FileInUseException(message, cause);
-    }
-
-    private static void pause(int ms) {
-        final boolean isInterrupted = Thread.interrupted();
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(ms));
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -4,6 +4,8 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TransactionSpans;
 import io.tidemark.log.TransactionSpans.Outcome;
+import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Mutex;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 
@@ -20,6 +22,9 @@ public final class TransactionMarkers {
     private static final int SCAN_BYTES_MIN = 32 << 10;
 
     private final AtomicLong markersAppended = new AtomicLong();
+    /** Guards the other fields. A scan may wait for the archive. */
+    private final Mutex lock = new Mutex();
+
     private TransactionSpans spans = new TransactionSpans(SPANS_MAX);
     private long scannedGeneration = -1;
     private long scannedBytes;
@@ -47,10 +52,18 @@ public final class TransactionMarkers {
     }
 
     /** A control batch, or one without records, counts as committed. Never returns {@code UNMARKED}. */
-    public synchronized Outcome outcome(Source log, long generation, RecordBatch batch) {
+    @SuppressWarnings("try") // A Mutex is only entered and left.
+    public Outcome outcome(Source log, long generation, RecordBatch batch) {
         if (batch.recordCount() == 0 || batch.isControl()) {
             return Outcome.COMMITTED;
         }
+        Headroom.requireStack();
+        try (Mutex unused = lock.enter()) {
+            return find(log, generation, batch);
+        }
+    }
+
+    private Outcome find(Source log, long generation, RecordBatch batch) {
         final long offset = batch.baseOffset();
         if (generation != scannedGeneration) {
             spans.clear(offset);
@@ -77,7 +90,7 @@ public final class TransactionMarkers {
             return spans.outcome(span);
         }
         // If the missing marker's transaction ended before this batch, the batch belongs to the next one.
-        return offset < spans.end(span) ? Outcome.ABORTED : outcome(log, generation, batch);
+        return offset < spans.end(span) ? Outcome.ABORTED : find(log, generation, batch);
     }
 
     private void scanToMarker(Source log, int span) {

@@ -2,6 +2,7 @@ package io.tidemark.log.runtime;
 
 import io.tidemark.log.thread.Headroom;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.log.thread.Signal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
@@ -26,6 +27,7 @@ public final class Scheduler {
     private static final int ROUNDING_PART = 8;
 
     private final long originNs = SystemNanoClock.INSTANCE.nanoTime();
+    private final Signal ends = new Signal();
     private final Object lock = new Object();
     // Guarded by the lock.
     private final List<JobQueue> queues = new ArrayList<>();
@@ -77,7 +79,7 @@ public final class Scheduler {
             final Job job = new Job(task, queue);
             queue.register();
             // A cancellation may be waiting for threads that will not end now.
-            lock.notifyAll();
+            ends.wakeAll();
             return job;
         }
     }
@@ -102,7 +104,6 @@ public final class Scheduler {
      */
     public void cancel(Job job) {
         Headroom.requireStack();
-        final Thread[] ended;
         synchronized (lock) {
             if (!job.isCancelled) {
                 job.isCancelled = true;
@@ -117,7 +118,10 @@ public final class Scheduler {
             if (isWorker()) {
                 return;
             }
-            awaitEnd(job);
+        }
+        ends.awaitUninterruptibly(() -> hasEnded(job), Long.MAX_VALUE);
+        final Thread[] ended;
+        synchronized (lock) {
             ended = ending.toArray(new Thread[0]);
         }
         for (final Thread thread : ended) {
@@ -134,17 +138,9 @@ public final class Scheduler {
         return false;
     }
 
-    private void awaitEnd(Job job) {
-        boolean isInterrupted = false;
-        while (job.runner != null || (queues.isEmpty() && idleWorker() != null)) {
-            try {
-                lock.wait();
-            } catch (final InterruptedException e) {
-                isInterrupted = true;
-            }
-        }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
+    private boolean hasEnded(Job job) {
+        synchronized (lock) {
+            return job.runner == null && !(queues.isEmpty() && idleWorker() != null);
         }
     }
 
@@ -294,7 +290,7 @@ public final class Scheduler {
             workers.remove(this);
             ending.add(thread);
             leader = leader == this ? null : leader;
-            lock.notifyAll();
+            ends.wakeAll();
             return -1;
         }
 
@@ -311,7 +307,7 @@ public final class Scheduler {
                 started.runner = null;
                 started.queue.finish();
                 if (started.isCancelled) {
-                    lock.notifyAll();
+                    ends.wakeAll();
                 } else {
                     repeat(started, delayNs, idleSinceNs);
                 }

@@ -1,7 +1,8 @@
 package io.tidemark.log.state;
 
 import io.tidemark.log.StorageException;
-import java.util.concurrent.TimeUnit;
+import io.tidemark.log.thread.Signal;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
@@ -17,28 +18,22 @@ public final class AppendGate {
     // Guarded by this.
     private long floor;
     private @Nullable LongFunction<StorageException> rejection;
-    private boolean isWaiting;
-    private long deadlineNs;
+
+    private volatile boolean isWaiting;
+    private volatile long deadlineNs;
+    private final Signal stopped = new Signal();
+    /** Created here, because linking a lambda on a nearly full stack throws {@link InternalError}. */
+    private final BooleanSupplier hasStopped = () -> !isWaiting;
 
     /** Throws unless a batch may begin at an offset. */
     public void require(long offset) {
         if (offset < passFrom) {
-            awaitAndCheck(offset);
+            stopped.awaitUninterruptibly(hasStopped, deadlineNs - SystemNanoClock.INSTANCE.nanoTime());
+            check(offset);
         }
     }
 
-    private synchronized void awaitAndCheck(long offset) {
-        boolean isInterrupted = false;
-        while (isWaiting && deadlineNs - SystemNanoClock.INSTANCE.nanoTime() > 0) {
-            try {
-                TimeUnit.NANOSECONDS.timedWait(this, deadlineNs - SystemNanoClock.INSTANCE.nanoTime());
-            } catch (final InterruptedException e) {
-                isInterrupted = true;
-            }
-        }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
-        }
+    private synchronized void check(long offset) {
         stopWaiting();
         if (offset < floor && rejection != null) {
             throw rejection.apply(offset);
@@ -55,7 +50,7 @@ public final class AppendGate {
     public synchronized void stopWaiting() {
         isWaiting = false;
         passFrom = floor;
-        notifyAll();
+        stopped.wakeAll();
     }
 
     /** Ends the wait, and rejects the appends below an offset with the error that a function makes of their offset. */

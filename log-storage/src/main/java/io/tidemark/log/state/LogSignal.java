@@ -1,5 +1,6 @@
 package io.tidemark.log.state;
 
+import io.tidemark.log.thread.Signal;
 import java.lang.invoke.VarHandle;
 import java.util.function.BooleanSupplier;
 import org.agrona.concurrent.NanoClock;
@@ -12,35 +13,25 @@ import org.agrona.concurrent.NanoClock;
  * so waiters also recheck periodically.
  */
 public final class LogSignal {
-    private static final long LOOK_AGAIN_MS = 100;
-    private static final long NS_PER_MS = 1_000_000;
+    private static final long LOOK_AGAIN_NS = 100_000_000;
 
-    private final Object monitor = new Object();
+    private final Signal signal = new Signal();
     private volatile int tails;
-    private volatile int waiting;
 
-    public void opened() {
-        synchronized (monitor) {
-            final int before = tails;
-            tails = before + 1;
-        }
+    public synchronized void opened() {
+        final int before = tails;
+        tails = before + 1;
     }
 
-    public void closed() {
-        synchronized (monitor) {
-            final int before = tails;
-            tails = before - 1;
-        }
+    public synchronized void closed() {
+        final int before = tails;
+        tails = before - 1;
     }
 
     public void published() {
         if (tails != 0) {
             VarHandle.fullFence();
-            if (waiting != 0) {
-                synchronized (monitor) {
-                    monitor.notifyAll();
-                }
-            }
+            signal.wakeAll();
         }
     }
 
@@ -54,23 +45,11 @@ public final class LogSignal {
             return true;
         }
         final long startNs = clock.nanoTime();
-        synchronized (monitor) {
-            final int before = waiting;
-            waiting = before + 1;
-            try {
-                VarHandle.fullFence();
-                while (!condition.getAsBoolean()) {
-                    final long leftNs = timeoutNs - (clock.nanoTime() - startNs);
-                    if (leftNs <= 0) {
-                        return false;
-                    }
-                    monitor.wait(Math.min(LOOK_AGAIN_MS, leftNs / NS_PER_MS + 1));
-                }
+        for (long leftNs = timeoutNs; leftNs > 0; leftNs = timeoutNs - (clock.nanoTime() - startNs)) {
+            if (signal.await(condition, Math.min(LOOK_AGAIN_NS, leftNs))) {
                 return true;
-            } finally {
-                final int now = waiting;
-                waiting = now - 1;
             }
         }
+        return false;
     }
 }

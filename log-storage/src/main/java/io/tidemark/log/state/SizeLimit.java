@@ -5,12 +5,13 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.SizeLimitException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.log.thread.Signal;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
@@ -40,9 +41,8 @@ public final class SizeLimit {
     private final long bytesMax;
     private final Supplier<? extends List<? extends Counted>> logs;
     private final AtomicBoolean hasRejected = new AtomicBoolean();
-    private final Object changeLock = new Object();
-    /** Guarded by {@code changeLock}. */
-    private long changes;
+    private final Signal changed = new Signal();
+    private final AtomicLong changes = new AtomicLong();
 
     /** Guarded by {@code this}. */
     private long keptBytes;
@@ -158,10 +158,8 @@ public final class SizeLimit {
     /** Call after a change of the open logs, their policies or their sizes. Wakes the appends that wait for space. */
     public void invalidate() {
         isStale = true;
-        synchronized (changeLock) {
-            changes++;
-            changeLock.notifyAll();
-        }
+        changes.incrementAndGet();
+        changed.wakeAll();
     }
 
     /** Call after a batch was counted but not stored. */
@@ -171,20 +169,12 @@ public final class SizeLimit {
 
     /** Returns the number of {@linkplain #invalidate changes}. */
     public long changes() {
-        synchronized (changeLock) {
-            return changes;
-        }
+        return changes.get();
     }
 
-    /** Waits for a change after the given number, and returns whether there was one. May return early. */
-    @SuppressWarnings("WaitNotInLoop") // The caller has the loop.
+    /** Waits for a change after the given number, and returns whether there was one. */
     public boolean awaitChange(long known, long timeoutNs) throws InterruptedException {
-        synchronized (changeLock) {
-            if (changes == known) {
-                TimeUnit.NANOSECONDS.timedWait(changeLock, timeoutNs);
-            }
-            return changes != known;
-        }
+        return changed.await(() -> changes.get() != known, timeoutNs);
     }
 
     /** Returns whether an append was rejected since the last call. */

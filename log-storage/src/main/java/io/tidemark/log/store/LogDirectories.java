@@ -14,6 +14,7 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.recovery.UnfinishedDirectory;
+import io.tidemark.log.thread.Mutex;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ public final class LogDirectories {
     /** Leaves room for a dot, an id and the longest ending. */
     private static final int MOVED_LENGTH_MAX = NAME_LENGTH_MAX - 33 - LogRemoval.REPLACED.length();
 
-    private static final int MONITORS = 64;
+    private static final int LOCKS = 64;
     private static final Pattern MOVED = Pattern.compile("(.+)\\.[0-9a-f]{32}(?:-[a-z]+)+");
 
     private final FileSystem fileSystem;
@@ -47,8 +48,7 @@ public final class LogDirectories {
     /** On a case-insensitive disk, the last known spelling of each name. It saves a listing for each log. */
     private final Map<String, String> spellings = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
 
-    private final Object[] monitors =
-            Stream.generate(Object::new).limit(MONITORS).toArray();
+    private final Mutex[] locks = Stream.generate(Mutex::new).limit(LOCKS).toArray(Mutex[]::new);
 
     public LogDirectories(FileSystem fileSystem, Path directory) {
         this.fileSystem = fileSystem;
@@ -72,12 +72,12 @@ public final class LogDirectories {
     }
 
     /** Returns what to hold while a log is opened or removed. Names that lead to one directory share it. */
-    public Object monitorOf(TopicPartition partition) {
+    public Mutex lockOf(TopicPartition partition) {
         return fileNames.ignoresCase()
-                ? monitors[
+                ? locks[
                         Math.floorMod(
-                                partition.toString().toLowerCase(Locale.ROOT).hashCode(), MONITORS)]
-                : new Object();
+                                partition.toString().toLowerCase(Locale.ROOT).hashCode(), LOCKS)]
+                : new Mutex();
     }
 
     public Path directoryOf(TopicPartition partition) {

@@ -101,11 +101,11 @@ public final class LogRemoval {
     }
 
     /**
-     * Takes a log out of the data directory.
+     * Takes a log out of the data directory. Requires the store's maintenance lock.
      *
      * @return false when there is no such log of this topic
      */
-    public synchronized boolean remove(TopicPartition partition, UUID topicId, @Nullable OpenLog open, String suffix)
+    public boolean remove(TopicPartition partition, UUID topicId, @Nullable OpenLog open, String suffix)
             throws IOException {
         final boolean isPresent = directories.isPresent(partition, topicId);
         if (open == null
@@ -130,6 +130,12 @@ public final class LogRemoval {
             }
             open.backgroundFlush().awaitClosedFiles();
         }
+        moveAway(partition, topicId, isPresent, suffix);
+        return true;
+    }
+
+    private synchronized void moveAway(TopicPartition partition, UUID topicId, boolean isPresent, String suffix)
+            throws IOException {
         // Cancel pending file cleanup, because a new log may reuse the file names.
         final List<MappedFile> leased = cleanup.takeBelow(directories.directoryOf(partition));
         final Path renamed = isPresent ? directories.moveAside(partition, suffix) : null;
@@ -140,7 +146,6 @@ public final class LogRemoval {
         } else if (renamed != null && suffix.equals(REPLACED)) {
             keepOne(partition, topicId, renamed, leased);
         }
-        return true;
     }
 
     /**

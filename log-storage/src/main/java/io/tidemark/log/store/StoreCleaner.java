@@ -13,8 +13,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compacts the logs of a store in turn, one at a time, so that there is only one key map. Thread-safe; the monitor is
- * taken after the store's maintenance lock and before any flush lock.
+ * Compacts the logs of a store in turn, one at a time, so that there is only one key map. The store's maintenance
+ * lock guards it, except for {@link #reservedBytes}.
  */
 public final class StoreCleaner {
     private static final long CHECK_INTERVAL_MS = 1_000;
@@ -53,12 +53,12 @@ public final class StoreCleaner {
     }
 
     /** Makes the next run look for a pass that is due. */
-    synchronized void hurry() {
+    void hurry() {
         checkAtMs = Long.MIN_VALUE;
     }
 
     /** Starts a pass that is due, or runs one step of the current pass. Returns the number of work items. */
-    public synchronized int run(List<OpenLog> logs, long nowMs) {
+    public int run(List<OpenLog> logs, long nowMs) {
         final Running current = running;
         if (current == null) {
             if (nowMs < checkAtMs && !ticket.isGranted()) {
@@ -118,7 +118,7 @@ public final class StoreCleaner {
     }
 
     /** Compacts a log on the calling thread, in place of the current pass. */
-    public synchronized void compactNow(OpenLog log) {
+    public void compactNow(OpenLog log) {
         stop(true);
         log.compactNow(memoryBytes);
     }
@@ -127,7 +127,7 @@ public final class StoreCleaner {
      * Compacts what a log that is about to be closed has inherited, so that a log that is only ever open briefly does
      * not grow for ever. The work is bounded.
      */
-    public synchronized void catchUp(OpenLog log, long nowMs) {
+    public void catchUp(OpenLog log, long nowMs) {
         try {
             // For the next run to compact.
             log.rollIfDue(false, nowMs);
@@ -157,7 +157,7 @@ public final class StoreCleaner {
     }
 
     /** Ends the current pass, if any. Segments that it has replaced stay compacted. */
-    public synchronized void stop(boolean deletesCopy) {
+    public void stop(boolean deletesCopy) {
         final Running current = running;
         running = null;
         try {

@@ -8,15 +8,18 @@ import io.tidemark.log.runtime.Turns;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.RollPolicy;
 import io.tidemark.log.state.StoreClock;
+import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Mutex;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the maintenance cycles of a store, on the caller's thread or in the background, until the store is closed.
- * Thread-safe. Its monitor is the store's maintenance lock: it is held during a cycle, so that a close cannot unlock
- * the directory while one is running.
+ * Thread-safe. The store's maintenance lock is held during a cycle, so that a close cannot unlock the directory while
+ * one is running.
  */
+@SuppressWarnings("try") // A Mutex is only entered and left.
 public final class StoreCycles {
     /** What background work uses. {@code disk} identifies the store's disk, and may block. */
     public record Background(
@@ -31,6 +34,7 @@ public final class StoreCycles {
 
     private final Background background;
     private final StoreClock clock;
+    private final Mutex lock = new Mutex();
     private volatile boolean isClosed;
     private volatile @Nullable StoreAgent agent;
 
@@ -64,8 +68,19 @@ public final class StoreCycles {
         isClosed = true;
     }
 
+    /** Returns the store's maintenance lock. */
+    public Mutex lock() {
+        return lock;
+    }
+
     /** Runs one cycle, and returns the number of work items. */
-    public synchronized int run() {
+    public int run() {
+        try (Mutex unused = lock.enter()) {
+            return cycle();
+        }
+    }
+
+    private int cycle() {
         clock.observe();
         reserve.files().refill();
         final int work = isClosed ? 0 : maintenance.run(logs, memory, clock.nowMs());
@@ -82,10 +97,17 @@ public final class StoreCycles {
     /** Lets the runtime's threads run the cycles, beginning with one now. */
     public void runInBackground() {
         final StoreAgent known = agent;
-        (known == null ? start() : known).wake();
+        if (known != null) {
+            known.wake();
+            return;
+        }
+        Headroom.requireStack();
+        try (Mutex unused = lock.enter()) {
+            start().wake();
+        }
     }
 
-    private synchronized StoreAgent start() {
+    private StoreAgent start() {
         requireOpen();
         final StoreAgent known = agent;
         if (known != null) {
@@ -103,7 +125,7 @@ public final class StoreCycles {
     /** Ends the background cycles, and waits for the current one unless that could be waiting for the caller. */
     public void stopBackground() {
         final StoreAgent started = agent;
-        if (started != null && Thread.holdsLock(this)) {
+        if (started != null && lock.isHeldByCaller()) {
             started.stopLater();
         } else if (started != null) {
             started.stop();
@@ -116,6 +138,7 @@ public final class StoreCycles {
 
     /** Compacts a log on the calling thread, excluding other maintenance. */
     public void compact(OpenLog log) {
+        Headroom.requireStack();
         final Semaphore granted = new Semaphore(0);
         final Turns.Ticket turn = background.turns().newTicket(background.disk().get(), granted::release);
         try {
@@ -123,7 +146,7 @@ public final class StoreCycles {
             if (log.owners().context().isStandalone() && !turn.ask()) {
                 granted.acquireUninterruptibly();
             }
-            synchronized (this) {
+            try (Mutex unused = lock.enter()) {
                 requireOpen();
                 clock.observe();
                 cleaner.compactNow(log);
@@ -141,7 +164,7 @@ public final class StoreCycles {
             log.tryRoll(true, clock.nowMs());
         }
         if (log.isShared() && log.config().cleanupPolicy().compacts()) {
-            synchronized (this) {
+            try (Mutex unused = lock.enter()) {
                 if (log.owners().status().isUsable()) {
                     if (reserve.isLow()) {
                         space.check(logs.all(), clock.nowMs());

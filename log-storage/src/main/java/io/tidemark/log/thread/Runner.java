@@ -42,7 +42,7 @@ public final class Runner implements ThreadFactory {
     static {
         // Resolves the classes that the handlers use, because a class loader allocates.
         final boolean unused = isOutOfMemory(new Error());
-        park(0);
+        pause(0);
     }
 
     private final String name;
@@ -191,11 +191,16 @@ public final class Runner implements ThreadFactory {
 
     /** Gives the host time to free memory. Keeps the interrupt flag. */
     public static void pause() {
-        park(PAUSE_NS);
+        pause(PAUSE_NS);
     }
 
-    private static void park(long durationNs) {
+    /** Parks the caller, even if it is interrupted, and keeps the flag. May return early, so it suits a loop. */
+    public static void pause(long durationNs) {
         final boolean isInterrupted = Thread.interrupted();
+        if (isInterrupted) {
+            // Setting the flag also gave the thread a permit, with which no pause of a loop would ever park.
+            LockSupport.parkNanos(1);
+        }
         LockSupport.parkNanos(durationNs);
         if (isInterrupted) {
             Thread.currentThread().interrupt();

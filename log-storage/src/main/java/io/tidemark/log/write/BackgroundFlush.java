@@ -15,7 +15,6 @@ import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.thread.Runner;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * Flushes one log for which no caller waits, and seals its rolled segments. The flush lock is released during each
@@ -143,13 +142,8 @@ public final class BackgroundFlush {
 
     /** On Windows, waits until no fsync keeps a file of the closed log open, so that its directory can be renamed. */
     public void awaitClosedFiles() {
-        boolean isInterrupted = false;
         while (context.files().fileSystem().isWindows() && fsyncsInFlight.get() > 0) {
-            isInterrupted |= Thread.interrupted();
-            LockSupport.parkNanos(FSYNC_POLL_NS);
-        }
-        if (isInterrupted) {
-            Thread.currentThread().interrupt();
+            Runner.pause(FSYNC_POLL_NS);
         }
     }
 

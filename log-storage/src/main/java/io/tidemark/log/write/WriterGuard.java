@@ -2,6 +2,7 @@ package io.tidemark.log.write;
 
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Runner;
 import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -37,6 +38,8 @@ public final class WriterGuard {
 
     /** An executor starts the next task while the thread of the previous one is still ending. */
     private static final long OWNER_END_WAIT_MS = 500;
+
+    private static final long WRITER_POLL_NS = 100_000;
 
     private static final VarHandle INSIDE = ConstantBootstraps.fieldVarHandle(
             MethodHandles.lookup(), "inside", VarHandle.class, WriterGuard.class, int.class);
@@ -200,7 +203,7 @@ public final class WriterGuard {
         final Thread other = owner;
         if (other != null && other != Thread.currentThread()) {
             while (inside > 0 && other.isAlive()) {
-                Thread.onSpinWait();
+                Runner.pause(WRITER_POLL_NS);
             }
         }
     }

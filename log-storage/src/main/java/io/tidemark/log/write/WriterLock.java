@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * call, and then calls {@link #wakeNext}. Waiters park for a limited time, in case that call overflows.
  */
 final class WriterLock {
-    private static final long PARK_NS = 20_000_000;
+    private static final long PARK_NS_MIN = 20_000_000;
+    /** While the holder waits for the disk, 10,000 waiters that woke every 20 ms would keep all carriers busy. */
+    private static final long PARK_NS_MAX = 1_000_000_000;
+
     private static final VarHandle HOLDER = ConstantBootstraps.fieldVarHandle(
             MethodHandles.lookup(), "holder", VarHandle.class, WriterLock.class, Thread.class);
 
@@ -41,19 +44,28 @@ final class WriterLock {
         return true;
     }
 
+    /** Waits until the lock is free. Restoring the interrupt flag any earlier would end each later park at once. */
     private void await() {
+        boolean isInterrupted = false;
+        for (long parkNs = PARK_NS_MIN; holder != null; parkNs = Math.min(2 * parkNs, PARK_NS_MAX)) {
+            isInterrupted |= Thread.interrupted();
+            park(parkNs);
+        }
+        if (isInterrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void park(long parkNs) {
         final Waiter waiter = new Waiter();
         waiters.add(waiter);
         if (holder != null) {
-            final boolean isInterrupted = Thread.interrupted();
-            LockSupport.parkNanos(this, PARK_NS);
-            if (isInterrupted) {
-                waiter.thread.interrupt();
-            }
+            LockSupport.parkNanos(this, parkNs);
         }
-        if (!waiter.isWoken) {
+        final Waiter first = waiters.peek();
+        if (first != waiter && first != null && first.isWoken) {
             // A waiter that overflowed its stack would otherwise stay at the head.
-            waiters.removeIf(other -> other.isWoken);
+            waiters.remove(first);
         }
         waiters.remove(waiter);
     }

@@ -13,7 +13,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.agrona.concurrent.SystemNanoClock;
@@ -48,9 +50,9 @@ public final class StoreCalls implements AutoCloseable {
     private final Object lock;
     private final ClosePace pace;
 
-    // Guarded by the lock.
-    private int running;
-    private boolean isClosed;
+    // Written under the lock.
+    private final AtomicInteger running = new AtomicInteger();
+    private volatile boolean isClosed;
 
     /** Leaves the share when it is closed. */
     public StoreCalls(StoreThreads.Share share, int threadsMax, Supplier<Duration> timeout) {
@@ -87,18 +89,15 @@ public final class StoreCalls implements AutoCloseable {
 
     /** Waits until a thread may be free. Throws if no request has transferred anything for the timeout. */
     void awaitThread(long sinceNs) throws IOException {
-        synchronized (lock) {
-            final long leftNs = timeoutNs.getAsLong() - Math.min(nowNs() - sinceNs, nowNs() - share.transferNs);
-            if (isClosed || (leftNs <= 0 && !hasRoom(0))) {
-                throw givenUp();
-            } else if (!hasRoom(0)) {
-                pause(leftNs);
-            }
+        final long leftNs = timeoutNs.getAsLong() - Math.min(nowNs() - sinceNs, nowNs() - share.transferNs);
+        if (isClosed || (leftNs <= 0 && !hasRoom(0))) {
+            throw givenUp();
         }
+        pause(() -> isClosed || hasRoom(0));
     }
 
     private boolean hasRoom(int spare) {
-        return running + spare < threadsMax && share.hasRoom(spare);
+        return running.get() + spare < threadsMax && share.hasRoom(spare);
     }
 
     /** Starts a request if that leaves {@code spare} threads free, and returns null otherwise. */
@@ -111,17 +110,16 @@ public final class StoreCalls implements AutoCloseable {
             final Call<T> call = new Call<>(task);
             share.execute(call::run);
             share.calls.add(call);
-            running++;
+            running.incrementAndGet();
             return call;
         }
     }
 
-    /** Waits for a change. An interrupt ends the wait, unless it came before, as it does not stop a local read. */
-    @SuppressWarnings("WaitNotInLoop") // The callers loop.
-    private void pause(long leftNs) throws IOException {
+    /** Waits briefly. An interrupt ends the wait, unless it came before, as it does not stop a local read. */
+    private void pause(BooleanSupplier isOver) throws IOException {
         boolean isInterrupted = Thread.interrupted();
         try {
-            TimeUnit.NANOSECONDS.timedWait(lock, leftNs);
+            share.ends().await(isOver, CHECK_NS);
         } catch (final InterruptedException e) {
             isInterrupted = true;
             throw new InterruptedIOException("interrupted while waiting for the store");
@@ -148,15 +146,12 @@ public final class StoreCalls implements AutoCloseable {
             }
             isClosed = true;
             share.calls.stream().filter(call -> call.isOf(this)).forEach(Call::giveUp);
-            lock.notifyAll();
-            final long startNs = nowNs();
-            try {
-                while (running > 0 && nowNs() - startNs < END_NS) {
-                    TimeUnit.NANOSECONDS.timedWait(lock, END_NS - (nowNs() - startNs));
-                }
-            } catch (final InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+        }
+        share.ends().wakeAll();
+        try {
+            share.ends().await(() -> running.get() == 0, END_NS);
+        } catch (final InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
         share.leave();
     }
@@ -191,7 +186,7 @@ public final class StoreCalls implements AutoCloseable {
             } finally {
                 synchronized (lock) {
                     hasEnded = true;
-                    running--;
+                    running.decrementAndGet();
                     share.calls.remove(this);
                     share.finished();
                 }
@@ -223,14 +218,16 @@ public final class StoreCalls implements AutoCloseable {
             return future.isCancelled() || (hasEnded && !hasSucceeded);
         }
 
+        private boolean isOver() {
+            return hasFailed() || hasEnded;
+        }
+
         /** Returns the result. {@code bytes} is the size of the object that the request uploads, or 0. */
         T await(long bytes) throws IOException {
             try {
-                synchronized (lock) {
-                    while (!hasFailed() && !hasEnded) {
-                        pace.check(bytes, sentBytes.get(), startNs, progressNs);
-                        pause(CHECK_NS);
-                    }
+                while (!isOver()) {
+                    pace.check(bytes, sentBytes.get(), startNs, progressNs);
+                    pause(this::isOver);
                 }
             } catch (final CancellationException tooSlow) {
                 giveUp();

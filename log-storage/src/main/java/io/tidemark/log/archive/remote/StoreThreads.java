@@ -6,6 +6,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.internal.Disks;
 import io.tidemark.log.io.internal.StoreLocation;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.log.thread.Signal;
 import io.tidemark.log.thread.Workers;
 import java.net.URI;
 import java.nio.file.Path;
@@ -57,6 +58,7 @@ public final class StoreThreads {
 
     private final Map<Object, Share> shares = new HashMap<>();
     private final Map<Kind, int[]> busyByKind = new EnumMap<>(Kind.class);
+    private final Signal ends = new Signal();
     private int users;
     private @Nullable Workers workers;
 
@@ -141,6 +143,11 @@ public final class StoreThreads {
             busy = busyByKind.computeIfAbsent(kind, key -> new int[1]);
         }
 
+        /** Wakes its waiters when a task of any share has finished. */
+        Signal ends() {
+            return ends;
+        }
+
         Object lock() {
             return StoreThreads.this;
         }
@@ -169,7 +176,7 @@ public final class StoreThreads {
             synchronized (StoreThreads.this) {
                 running--;
                 busy[0]--;
-                StoreThreads.this.notifyAll();
+                ends.wakeAll();
             }
         }
 
