@@ -9,6 +9,8 @@ import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.Endpoint;
+import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Mutex;
 import io.tidemark.metadata.Release;
 import io.tidemark.metrics.Metric;
 import io.tidemark.security.Principal;
@@ -57,7 +59,7 @@ public final class Broker implements AutoCloseable {
     private final DatabaseRisks database;
     private final BrokerMonitor monitor;
     private final ClusterSampler sampler;
-    private final Object closeLock = new Object();
+    private final Mutex closeLock = new Mutex();
     private boolean isClosed;
 
     private Broker(BrokerConfig config, BrokerLifecycle lifecycle, BrokerMonitor monitor, int port) {
@@ -392,7 +394,9 @@ public final class Broker implements AutoCloseable {
         stop(false);
     }
 
+    @SuppressWarnings("try") // A Mutex is only entered and left.
     private void stop(boolean isClean) {
+        Headroom.requireStack();
         lifecycle.requireCloser();
         lifecycle.probes().brokerStopping();
         sampler.close();
@@ -400,7 +404,7 @@ public final class Broker implements AutoCloseable {
             lifecycle.releaseLeaderships();
         }
         clients.close(isClean);
-        synchronized (closeLock) {
+        try (Mutex unused = closeLock.enter()) {
             if (!isClosed) {
                 isClosed = true;
                 try {

@@ -3,6 +3,8 @@ package io.tidemark.broker;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.internal.TidemarkClient;
+import io.tidemark.log.thread.Headroom;
+import io.tidemark.log.thread.Mutex;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.security.Principal;
@@ -18,6 +20,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Opens a broker's in-process clients and closes them before the broker stops. Thread-safe. */
+@SuppressWarnings("try") // A Mutex is only entered and left.
 final class EmbeddedClients {
     private final BrokerConfig broker;
     private final int port;
@@ -25,6 +28,7 @@ final class EmbeddedClients {
     private final TransportFactory brokerNetwork;
     private final Runnable requireCluster;
     private final BooleanSupplier waitsForPool;
+    private final Mutex lock = new Mutex();
     private final List<TidemarkClient> clients = new ArrayList<>();
     private boolean closed;
 
@@ -44,7 +48,14 @@ final class EmbeddedClients {
     }
 
     /** A client with a principal never borrows the broker's identity, which has all rights on other brokers. */
-    synchronized Client open(ClientConfig config, @Nullable Principal principal) {
+    Client open(ClientConfig config, @Nullable Principal principal) {
+        Headroom.requireStack();
+        try (Mutex unused = lock.enter()) {
+            return add(config, principal);
+        }
+    }
+
+    private Client add(ClientConfig config, @Nullable Principal principal) {
         if (closed) {
             throw new IllegalStateException(
                     "cannot open a client, the broker is closed: brokerId=" + broker.brokerId());
@@ -79,7 +90,7 @@ final class EmbeddedClients {
      */
     void close(boolean isClean) {
         List<TidemarkClient> open;
-        synchronized (this) {
+        try (Mutex unused = lock.enter()) {
             if (closed && clients.stream().anyMatch(TidemarkClient::isOwnThread)) {
                 return;
             }
@@ -91,7 +102,7 @@ final class EmbeddedClients {
             TidemarkClient.drain(open);
         }
         open.forEach(TidemarkClient::stop);
-        synchronized (this) {
+        try (Mutex unused = lock.enter()) {
             clients.clear();
         }
     }

@@ -65,11 +65,12 @@ final class EmbeddedCoordination {
     }
 
     /**
-     * Starts the members, and returns the URI to open. The data directory must be locked.
+     * Starts the members, and returns the URI to open. The data directory must be locked. No other thread changes
+     * this object before {@link #attach}.
      *
      * @param opensStore false if the host has passed in a client
      */
-    synchronized String start(boolean opensStore, StoreLife directory) {
+    String start(boolean opensStore, StoreLife directory) {
         // Reading it again may wait for the disk.
         Optional<String> bound = directory.identity().clusterId();
         clusterId = () -> bound.or(() -> directory.identity().clusterId());
@@ -337,8 +338,8 @@ final class EmbeddedCoordination {
         Thread thread;
         synchronized (this) {
             thread = retirement;
-            running.values().forEach(CoordinationServer::close);
         }
+        running.values().forEach(CoordinationServer::close);
         if (thread != null) {
             Uninterruptibly.join(thread, config.closeTimeout());
         }

@@ -16,7 +16,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -69,6 +71,18 @@ class ListenerDeploymentTest extends ListenerCase {
         assertEquals(
                 handled.stream().sorted().toList(),
                 values(read("out")).stream().sorted().toList());
+    }
+
+    @Test
+    void shouldClearAnInterruptOfTheThreadThatKeepsTheRetryTopic() {
+        start("delays");
+        Supplier<Stream<Thread>> keepers = () -> Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().matches("tidemark-listener-.*-retries"));
+        await("the thread runs", () -> keepers.get().findAny().isPresent());
+
+        keepers.get().forEach(Thread::interrupt);
+
+        await("it can wait again", () -> keepers.get().noneMatch(Thread::isInterrupted));
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.text.LogText;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +19,8 @@ final class ClientListener {
 
     /** After its handlers, a listener needs at most this long to commit, leave and close its producers. */
     private static final long LEAVE_NS = TimeUnit.SECONDS.toNanos(15);
+
+    private static final long CLOSE_POLL_NS = 1_000_000;
 
     private final Listeners owner;
     private final ListenerSettings settings;
@@ -105,11 +108,12 @@ final class ClientListener {
             return;
         }
         // An earlier interrupt, as in a task that is shutting down, must not cost the commit. A new one ends the wait.
-        boolean isInterrupted = Thread.interrupted();
-        try {
-            TimeUnit.NANOSECONDS.timedJoin(thread, Deadlines.left(owner.clock().nanoTime(), deadlineNs));
-        } catch (InterruptedException e) {
-            isInterrupted = true;
+        final boolean isInterrupted = Thread.interrupted();
+        // Up to JDK 23, a virtual thread in a join keeps the carrier that the handlers may need.
+        while (thread.isAlive()
+                && !caller.isInterrupted()
+                && !Deadlines.passed(owner.clock().nanoTime(), deadlineNs)) {
+            LockSupport.parkNanos(CLOSE_POLL_NS);
         }
         if (thread.isAlive()) {
             LOG.warn("the listener has not closed yet, and continues in the background: {}", settings.describe());

@@ -147,7 +147,10 @@ final class RetryTopic {
                             LogText.escape(e));
                 }
             }
-            LockSupport.parkNanos(ROUND_NS);
+            // Only a close ends the loop, and the flag would end every later wait.
+            if (!Thread.interrupted() && !isClosed) {
+                LockSupport.parkNanos(ROUND_NS);
+            }
         }
     }
 

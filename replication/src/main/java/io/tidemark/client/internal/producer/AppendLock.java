@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.producer;
 
 import io.tidemark.log.thread.Headroom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -14,6 +15,7 @@ final class AppendLock {
     private static final int SPINS = 64;
     private static final int YIELDS = 8;
     private static final long PARK_NS = 20_000;
+    private static final long POLLER_WAIT_MS = 250;
 
     private static final AtomicIntegerFieldUpdater<AppendLock> STATE =
             AtomicIntegerFieldUpdater.newUpdater(AppendLock.class, "state");
@@ -34,12 +36,24 @@ final class AppendLock {
     void lockAmongMany() {
         if (!STATE.compareAndSet(this, 0, 1) && !spin()) {
             Headroom.requireStack();
-            poller.lock();
+            final boolean isPoller = becomePoller();
             try {
                 lock();
             } finally {
-                poller.unlock();
+                if (isPoller) {
+                    poller.unlock();
+                }
             }
+        }
+    }
+
+    /** Gives up in the end, because the poller may be a virtual thread that needs the carrier of a pinned caller. */
+    private boolean becomePoller() {
+        try {
+            return poller.tryLock(POLLER_WAIT_MS, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
         }
     }
 
