@@ -61,25 +61,28 @@ want_from_conda() { # want_from_conda COMMAND NAME PACKAGE VERSION
 install_weed() { want_from_conda weed SeaweedFS seaweedfs 4.18; }
 install_minio() { want_from_conda minio MinIO minio-server 2025.01.20; }
 
-is_newer_jdk() { # is_newer_jdk DIRECTORY: whether it is a JDK 25 or newer
-  [ -x "$1/bin/java" ] && grep -qsE '^JAVA_VERSION="(2[5-9]|[3-9][0-9])' "$1/release"
+is_jdk() { # is_jdk DIRECTORY VERSION: whether it is a JDK of that version or newer
+  [ -x "$1/bin/java" ] && [ -f "$1/release" ] && (($(sed -nE 's/^JAVA_VERSION="([0-9]+).*/\1/p' "$1/release") + 0 >= $2))
 }
 
 # PackagingIT also runs its applications on a JDK that warns about native code and sun.misc.Unsafe. Sets host_jdk.
+# The tests of virtual threads use that JDK too. Without one, JDK 21 serves them, and this sets virtual_jdk.
 find_newer_jdk() {
-  local home installed=$PWD/target/openjdk
+  local home older="" installed=$PWD/target/openjdk
   [[ ${options[*]-} != *-Dtidemark.host.jdk=* ]] || return 0
   for home in "${JAVA_HOME:-}" /usr/lib/jvm/* /usr/java/* /opt/java/* /Library/Java/JavaVirtualMachines/*/Contents/Home \
     ~/.sdkman/candidates/java/* ~/.jdks/* "$installed/lib/jvm"; do
-    if is_newer_jdk "$home"; then host_jdk=$home && return; fi
+    if is_jdk "$home" 25; then host_jdk=$home && return; fi
+    if is_jdk "$home" 21; then older=${older:-$home}; fi
   done
   if has micromamba; then
     echo "verify: installing JDK 25 in target/openjdk ..." >&2
     micromamba create -q -y -p "$installed" -c conda-forge openjdk=25 >&2 || rm -rf "$installed"
   fi
-  if is_newer_jdk "$installed/lib/jvm"; then
+  if is_jdk "$installed/lib/jvm" 25; then
     host_jdk=$installed/lib/jvm
   else
+    virtual_jdk=$older
     continue_without "a JDK 25 or newer" "give its directory in -Dtidemark.host.jdk=DIR, or install micromamba, which gets one from conda-forge"
   fi
 }

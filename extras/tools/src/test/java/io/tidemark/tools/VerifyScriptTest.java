@@ -211,6 +211,15 @@ class VerifyScriptTest {
     }
 
     @Test
+    void shouldFindAJdkForANamedTestOfVirtualThreads() throws Exception {
+        write("core/src/test/java/a/SomeVirtualThreadsTest.java", "");
+
+        run("./verify", "--test", "SomeVirtualThreadsTest");
+
+        assertMatches(".*-Dtidemark.host.jdk=" + root + " .*", calls().get(0));
+    }
+
+    @Test
     void shouldRunInTheRemainderTheSlowTestsThatTheGateLeavesOut() throws Exception {
         run("./verify").assertHas(0);
         run("./verify", "--remainder").assertHas(0, "the tests of a plain ./verify");
