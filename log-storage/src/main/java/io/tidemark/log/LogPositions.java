@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.checkpoint.PositionsId;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.ForgottenReaders;
 import io.tidemark.log.io.internal.Warnings;
@@ -69,6 +70,9 @@ public final class LogPositions {
     private int tailsMax = NAMES_MAX;
     /** After a failed write, a power failure may leave either the old file or the new one. */
     private boolean isUncertain;
+
+    /** Whether this run has stored that the positions are this log's. */
+    private boolean isClaimed;
 
     private long nextWarningMs = Long.MIN_VALUE;
 
@@ -241,6 +245,7 @@ public final class LogPositions {
                     positions.replaceAll((name, offset) -> Math.min(offset, end));
                     store(positions);
                 }
+                claim(positions);
                 starts.lowerTo(end);
                 progress.keepAllTombstones(positions.containsKey(FORGOTTEN_READERS));
                 warnOfForgotten(positions);
@@ -304,8 +309,16 @@ public final class LogPositions {
         final long sum = PositionsFile.sumOf(positions);
         flushPoint.bounds().lower(Bound.POSITIONS_SUM, sum);
         file.write(positions);
+        claim(positions);
         progress.keepAllTombstones(positions.containsKey(FORGOTTEN_READERS));
         flushPoint.bounds().raise(Bound.POSITIONS_SUM, sum);
+    }
+
+    private void claim(Map<String, Long> positions) {
+        if (!isClaimed && !positions.isEmpty()) {
+            PositionsId.claim(context.files().fileSystem(), context.files().directory());
+            isClaimed = true;
+        }
     }
 
     private static void requireName(String name) {

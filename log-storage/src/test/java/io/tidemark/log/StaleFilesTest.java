@@ -13,12 +13,10 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.testing.MemoryDisk;
 import io.tidemark.testing.Sampled;
-import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,27 +107,6 @@ class StaleFilesTest {
                 .toList();
     }
 
-    /** File times have a coarse clock, and a test is faster than an operator. */
-    private static void age(Path directory) throws IOException {
-        for (final Path file : list(directory)) {
-            if (Files.isDirectory(file)) {
-                age(file);
-            } else {
-                Files.setLastModifiedTime(
-                        file,
-                        FileTime.from(
-                                Files.getLastModifiedTime(file).toInstant().minusSeconds(60)));
-            }
-        }
-    }
-
-    /** A copy shows that it has kept the times only if it is made a few clock ticks after the log was created. */
-    private static void awaitLaterTick(Path backup) throws IOException {
-        final Path id = LogFile.PARTITION_METADATA.in(backup.resolve("log-0"));
-        final long createdMs = Files.getLastModifiedTime(id).toMillis();
-        TestDeadline.await("a later tick", () -> System.currentTimeMillis() > createdMs + 30);
-    }
-
     private void assertHolds(Content expected, Path backup, String what) throws Exception {
         final String files = Directories.describe(backup);
         final String where =
@@ -147,7 +124,6 @@ class StaleFilesTest {
         }
         assertEquals(List.of(), Log.verify(backup).problems(), "verify, " + where);
         assertEquals(files, Directories.describe(backup));
-        awaitLaterTick(backup);
         for (final boolean isSalvaged : new boolean[] {false, true}) {
             final Path copy = root.resolve("copy-" + copies++);
             copyOver(backup, copy);
@@ -228,8 +204,6 @@ class StaleFilesTest {
                     history.add(step + (isLive ? " live" : ""));
                     if (step == Step.RECREATE) {
                         Directories.deleteAll(data);
-                        Files.createDirectories(backup);
-                        age(backup);
                     }
                     final Content expected;
                     try (Log log = Log.openSingleWriter(data, config(isCompacted))) {

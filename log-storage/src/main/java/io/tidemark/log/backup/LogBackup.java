@@ -9,8 +9,10 @@ import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.backup.BackupDirectory.End;
 import io.tidemark.log.backup.SegmentUpdate.Part;
 import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.PartitionMetadata;
 import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.checkpoint.PositionsId;
 import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.FileHandle;
@@ -223,9 +225,17 @@ final class LogBackup {
             metadata.replace(text.getKey().in(directory), text.getValue());
         }
         stageRemote(metadata, log);
-        stagePositions(metadata, log, end.offset());
+        final long positionsSum = stagePositions(metadata, log, end.offset());
         final BackupReport report = report(log, parts, end.offset());
-        stageBounds(bounds, report, end.lastBase());
+        stageBounds(
+                bounds,
+                Map.ofEntries(
+                        Map.entry(Bound.LOG_START, log.startOffset()),
+                        Map.entry(Bound.FLUSHED_OFFSET, end.offset()),
+                        Map.entry(Bound.POSITIONS_SUM, positionsSum),
+                        Map.entry(Bound.SETTINGS_GENERATION, log.settingsGeneration()),
+                        Map.entry(Bound.CLOSED_BYTES, log.startOffset() < end.offset() ? report.sizeBytes() : 0),
+                        Map.entry(Bound.LAST_SEGMENT, end.lastBase())));
 
         final List<Path> stale = staleFiles();
         if (!isContinuation(parts, held, stale) || target.isAbove(name, log.startOffset(), end.offset())) {
@@ -310,18 +320,26 @@ final class LogBackup {
         }
     }
 
-    /** A position is above the end if the log was truncated and has yet to lower it. */
-    private void stagePositions(Staging staging, LogCapture log, long endOffset) throws IOException {
+    /**
+     * Returns their sum. A position is above the end if the log was truncated and has yet to lower it. The file exists
+     * even without positions, so that a copy of this backup overwrites those of any other log.
+     */
+    private long stagePositions(Staging staging, LogCapture log, long endOffset) throws IOException {
         final Map<String, Long> positions = new TreeMap<>(log.positions());
         positions.replaceAll((reader, offset) -> Math.min(offset, endOffset));
         // A standalone log has a second file in its own directory, which only a write of its own makes durable.
         for (final Path place : new LinkedHashSet<>(List.of(DirectoryLayout.positionsOf(name, directory), directory))) {
             final PositionsFile file = new PositionsFile(staging, place);
             current.add(file.path());
-            if (file.isCorrupt() || !file.read().equals(positions)) {
+            if (!fileSystem.exists(file.path())
+                    || file.isCorrupt()
+                    || !file.read().equals(positions)) {
                 file.write(positions);
             }
         }
+        current.add(LogFile.POSITIONS_ID.in(directory));
+        staging.replace(LogFile.POSITIONS_ID.in(directory), PositionsId.encode(topicId));
+        return PositionsFile.sumOf(positions);
     }
 
     /** Names the original even if an earlier release writes it. Only a reclaim gives the backup its archive. */
@@ -335,7 +353,7 @@ final class LogBackup {
     }
 
     /** Replaces the file instead of overwriting it, because a copy of the backup may be a hard link to it. */
-    private void stageBounds(Staging staging, BackupReport report, long lastBase) throws IOException {
+    private void stageBounds(Staging staging, Map<Bound, Long> values) throws IOException {
         final Path file = LogFile.BOUNDS.in(directory);
         final Path temporary = SmallFile.temporaryOf(file);
         final FileSystem redirected = new ForwardingFileSystem(fileSystem) {
@@ -344,8 +362,7 @@ final class LogBackup {
                 return path.equals(file) ? temporary : path;
             }
         };
-        LowerBounds.writeClosed(
-                redirected, directory, report.startOffset(), report.endOffset(), lastBase, report.sizeBytes());
+        LowerBounds.writeClosed(redirected, directory, values);
         if (Objects.equals(SmallFile.read(fileSystem, file), SmallFile.read(fileSystem, temporary))) {
             current.add(file);
         }

@@ -13,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -140,24 +141,12 @@ public final class LowerBounds {
                 & Long.MAX_VALUE;
     }
 
-    /**
-     * Durably describes a complete backup, which then opens like a log that was closed cleanly and moved.
-     *
-     * @param sizeBytes the total size of its segment files
-     */
-    public static void writeClosed(
-            FileSystem fileSystem,
-            Path logDirectory,
-            long startOffset,
-            long endOffset,
-            long lastSegment,
-            long sizeBytes)
+    /** Durably describes a complete backup, which then opens like a log that was closed cleanly and moved. */
+    public static void writeClosed(FileSystem fileSystem, Path logDirectory, Map<Bound, Long> values)
             throws IOException {
         final LowerBounds bounds = empty(fileSystem, logDirectory);
-        bounds.put(Bound.LOG_START, startOffset);
-        bounds.put(Bound.FLUSHED_OFFSET, endOffset);
-        bounds.put(Bound.CLOSED_BYTES, startOffset < endOffset ? sizeBytes : 0);
-        bounds.lastSegment = lastSegment;
+        values.forEach(bounds::put);
+        bounds.lastSegment = values.getOrDefault(Bound.LAST_SEGMENT, 0L);
         bounds.write(LogFile.BOUNDS.in(logDirectory), true);
     }
 

@@ -33,6 +33,8 @@ public enum LogFile {
     CLEANER("tidemark.cleaner", Place.LOG_DIRECTORY, Kind.DATA),
     /** Of a named log. Those of a standalone log are in its data directory. */
     LOG_POSITIONS("tidemark.positions", Place.LOG_DIRECTORY, Kind.DATA),
+    /** The log that the positions belong to. */
+    POSITIONS_ID("tidemark.positions-id", Place.LOG_DIRECTORY, Kind.DERIVED),
     READERS("tidemark.readers", Place.LOG_DIRECTORY, Kind.DATA),
     SETTINGS("tidemark.settings", Place.LOG_DIRECTORY, Kind.DATA),
     BOUNDS("tidemark.bounds", Place.LOG_DIRECTORY, Kind.DATA),

@@ -117,6 +117,11 @@ public record LogOrigin(Kind kind, LowerBounds bounds, Checkpointed store, long 
         return kind == Kind.CLOSED_COPY || isLive();
     }
 
+    /** Whether a backup wrote the bounds file, and no log has claimed it since. */
+    public boolean isBackup() {
+        return bounds.isTied() && bounds.get(Bound.HOME) == 0;
+    }
+
     public boolean isLive() {
         return kind == Kind.LIVE_COPY;
     }

@@ -2,6 +2,7 @@ package io.tidemark.log.origin;
 
 import io.tidemark.log.checkpoint.FileIdentity;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
+import io.tidemark.log.checkpoint.PositionsId;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.MergeMarker;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -131,15 +133,22 @@ public record StaleFiles(Set<Path> segments, Set<Path> others, boolean isUnconfi
 
     /**
      * Whether a deleted log of the same name has left a file of positions in a copy. A log writes none until its first
-     * commit, so a later copy does not overwrite it. Not every copy keeps the times, so they alone are no proof.
+     * commit, so a later copy does not overwrite it.
+     *
+     * <p>Releases up to 0.8 store no {@link PositionsId}. Their file is stale if the bounds file counts no position and
+     * the times agree. That cannot decide for their backups, which never count any.
      */
     public static boolean hasLeftPositions(FileSystem fileSystem, Path logDirectory, LogOrigin origin, Path positions)
             throws IOException {
+        if (!origin.isCopy() || origin.isBackup() || origin.bounds().get(Bound.POSITIONS_SUM) > 0) {
+            return false;
+        }
+        final Optional<Boolean> isOfAnother = PositionsId.isOfAnotherLog(fileSystem, logDirectory);
         final Path id = LogFile.PARTITION_METADATA.in(logDirectory);
-        return origin.isCopy()
-                && origin.bounds().get(Bound.POSITIONS_SUM) == 0
-                && OriginEvidence.isOlder(fileSystem, positions, id)
-                && (!origin.isLive() || FileIdentity.isChangedAfterWrite(fileSystem, id));
+        return isOfAnother.isPresent()
+                ? isOfAnother.get()
+                : OriginEvidence.isOlder(fileSystem, positions, id)
+                        && (!origin.isLive() || FileIdentity.isChangedAfterWrite(fileSystem, id));
     }
 
     public boolean isEmpty() {

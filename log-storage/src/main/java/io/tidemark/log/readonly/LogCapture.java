@@ -12,7 +12,9 @@ import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.origin.StaleFiles;
 import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.readonly.LogFiles.Listing;
 import java.io.Closeable;
@@ -67,6 +69,7 @@ public final class LogCapture implements Closeable {
     private TruncationHistory truncations = TruncationHistory.EMPTY;
     private Map<String, Long> positions = Map.of();
     private @Nullable RemoteFile remote;
+    private long settingsGeneration;
     private long startOffset;
     private long flushedOffset;
 
@@ -119,6 +122,12 @@ public final class LogCapture implements Closeable {
     private void readSmallFiles(PositionsFile positionsFile) throws IOException {
         final LowerBounds bounds = LowerBounds.read(fileSystem, directory);
         positions = positionsFile.read(bounds.get(Bound.POSITIONS_SUM));
+        if (!positions.isEmpty()
+                && StaleFiles.hasLeftPositions(fileSystem, directory, files.origin(), positionsFile.path())) {
+            Warnings.ofStore("the backup leaves out the positions of a deleted log: file=" + positionsFile.path()
+                    + "; copy a log only into an empty directory");
+            positions = Map.of();
+        }
         for (final LogFile file : TEXTS) {
             final String text = SmallFile.read(fileSystem, file.in(directory));
             if (text != null) {
@@ -126,7 +135,7 @@ public final class LogCapture implements Closeable {
             }
         }
         final Map<String, String> settings = SettingsFile.read(fileSystem, directory);
-        final long settingsGeneration = settings == null ? 0 : SettingsFile.takeGeneration(settings);
+        settingsGeneration = settings == null ? 0 : SettingsFile.takeGeneration(settings);
         if ((settings == null && texts.containsKey(LogFile.SETTINGS))
                 || settingsGeneration < bounds.get(Bound.SETTINGS_GENERATION)) {
             throw new CorruptLogException("the stored settings of the log are corrupt, missing or an older copy: file="
@@ -188,6 +197,10 @@ public final class LogCapture implements Closeable {
 
     public TruncationHistory truncations() {
         return truncations;
+    }
+
+    public long settingsGeneration() {
+        return settingsGeneration;
     }
 
     public Map<String, Long> positions() {

@@ -236,7 +236,7 @@ final class LogFiles {
         return Math.max(bound, points == null ? 0 : points.getOrDefault(partition, 0L));
     }
 
-    private LogOrigin origin() throws IOException {
+    LogOrigin origin() throws IOException {
         final StoreView store = shared != null ? shared : new StoreView(fileSystem, dataDirectory);
         final Checkpointed stored = store.about(partition);
         final String bounds = String.valueOf(SmallFile.read(fileSystem, LogFile.BOUNDS.in(directory)));

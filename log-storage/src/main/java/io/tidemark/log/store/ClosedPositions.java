@@ -5,6 +5,7 @@ import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.checkpoint.PositionsId;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.integrity.ForgottenReaders;
@@ -103,6 +104,9 @@ final class ClosedPositions {
                         SmallFile.read(fileSystem, positionsFile.path()),
                         SmallFile.read(fileSystem, ownPositions.path()))) {
             positionsFile.write(ownPositions.read());
+        }
+        if (fileSystem.exists(positionsFile.path())) {
+            PositionsId.claim(fileSystem, directory);
         }
         if (origin.isLive()) {
             if (bounds.get(Bound.POSITIONS_SUM) > 0 && !fileSystem.exists(positionsFile.path())) {

@@ -7,6 +7,7 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.checkpoint.PositionsId;
 import io.tidemark.log.checkpoint.SealedOffsets;
 import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.StoreFiles;
@@ -155,6 +156,7 @@ public final class StoreVerdict {
         }
         if (log instanceof ClosedStandaloneLog standalone) {
             attempt(metadata.directories().positionsOf(partition).path(), standalone.positions()::read);
+            attempt(LogFile.POSITIONS_ID.in(path), () -> PositionsId.isOfAnotherLog(fileSystem, path));
             checkSettings(log.origin, path);
         }
         final long recordedStart = recordedStart(log);
