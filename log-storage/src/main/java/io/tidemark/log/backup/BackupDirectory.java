@@ -196,6 +196,7 @@ final class BackupDirectory implements Closeable {
                 requireNotAppended(each);
             }
         }
+        deleteTemporaries();
         if (directoryId.isEmpty()) {
             directoryId = sourceId.isEmpty() ? PartitionMetadata.idText(fileSystem.newId()) : sourceId;
             SmallFile.replace(fileSystem, LogFile.META.in(directory), metaText());
@@ -217,6 +218,15 @@ final class BackupDirectory implements Closeable {
                 state.recordsImports(),
                 List.of(),
                 found.features());
+    }
+
+    /** This run would overwrite those of a failed one in place, although a copy may have hard links to them. */
+    private void deleteTemporaries() throws IOException {
+        for (final LogFile file : LogFile.values()) {
+            if (file.place() == LogFile.Place.DATA_DIRECTORY) {
+                fileSystem.delete(SmallFile.temporaryOf(file.in(directory)));
+            }
+        }
     }
 
     static boolean hasSegments(FileSystem fileSystem, Path path) throws IOException {

@@ -9,6 +9,7 @@ import io.tidemark.log.checkpoint.TruncationMarker;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.internal.HardLinks;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.readonly.LogCapture;
 import io.tidemark.log.readonly.LogCapture.SegmentFile;
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Prepares the segments of a backup without changing what it holds. New segments get temporary names. The last segment
- * is continued in place, behind a truncation marker that hides the new bytes. Not thread-safe.
+ * is continued in place, behind a truncation marker that hides the new bytes. A segment that has further hard links is
+ * replaced with a copy before it changes. Not thread-safe.
  */
 final class SegmentUpdate {
     /**
@@ -154,7 +156,9 @@ final class SegmentUpdate {
             }
             // Not every file system keeps modification times.
             if (old.nextBase() == nextBase && old.end().position() == segment.limit() && starts(segment, old, false)) {
-                fileSystem.setLastModifiedMs(old.file(), segment.modifiedMs());
+                if (old.modifiedMs() != segment.modifiedMs()) {
+                    fileSystem.setLastModifiedMs(detach(base, old), segment.modifiedMs());
+                }
                 return old;
             }
         }
@@ -169,6 +173,13 @@ final class SegmentUpdate {
                     copier.copy(log, segment, nextBase, kept == null ? new Point(0, base) : kept.end(), writer);
             return writer.finish(end, nextBase, modifiedMs(segment));
         }
+    }
+
+    /** Returns the file of a held segment, which may then be changed in place. */
+    private Path detach(long base, Part part) throws IOException {
+        staged.remove(base);
+        HardLinks.detach(fileSystem, part.file(), SmallFile.temporaryOf(part.file()));
+        return part.file();
     }
 
     /** Without a truncation only compaction and salvage change a closed segment, and they change its size or end. */
@@ -208,7 +219,7 @@ final class SegmentUpdate {
     void undo() throws IOException {
         if (!held.isEmpty() && fileSystem.exists(markerOf(held.lastKey()))) {
             final Part last = held.lastEntry().getValue();
-            try (FileHandle file = fileSystem.open(last.file(), OpenMode.WRITE)) {
+            try (FileHandle file = fileSystem.open(detach(held.lastKey(), last), OpenMode.WRITE)) {
                 file.truncate(last.end().position());
                 file.force();
             }
@@ -305,10 +316,11 @@ final class SegmentUpdate {
         @Override
         public FileHandle file() throws IOException {
             if (file == null) {
+                final Path own = kept == null ? path : detach(base, kept);
                 if (kept != null && !fileSystem.exists(markerOf(base))) {
                     new TruncationMarker(kept.end().offset(), kept.end().position()).write(fileSystem, markerOf(base));
                 }
-                file = fileSystem.open(path, OpenMode.CREATE);
+                file = fileSystem.open(own, OpenMode.CREATE);
             }
             return file;
         }
@@ -328,6 +340,7 @@ final class SegmentUpdate {
                 setModified(modifiedMs);
                 file().force();
             } else if (kept.modifiedMs() != modifiedMs) {
+                detach(base, kept);
                 setModified(modifiedMs);
             }
             final Part part =

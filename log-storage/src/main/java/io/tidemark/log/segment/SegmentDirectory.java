@@ -245,11 +245,11 @@ public record SegmentDirectory(
 
     /**
      * Durably trims a truncated segment and removes its marker. A leased file is instead replaced by a copy of its live
-     * part, and stays readable until the last lease is released.
+     * part, and stays readable until the last lease is released. So is one with further hard links.
      */
     public void cutTail(long baseOffset, int sizeBytes, boolean isLeased) throws IOException {
         final Path path = path(baseOffset, LogFile.SEGMENT);
-        if (isLeased) {
+        if (isLeased || fileSystem.linkCount(path) > 1) {
             final Path copy = LogFile.UNFINISHED.beside(path);
             copy(path, copy, sizeBytes);
             fileSystem.rename(copy, path);

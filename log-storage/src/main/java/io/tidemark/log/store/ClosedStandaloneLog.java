@@ -8,11 +8,13 @@ import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.SettingsFile;
+import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.ArchiveFill;
 import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.integrity.LogSalvage;
 import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.io.internal.HardLinks;
 import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.Checkpointed;
@@ -27,6 +29,8 @@ import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
 import io.tidemark.log.write.FailureMarker;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -72,11 +76,23 @@ final class ClosedStandaloneLog extends ClosedLog {
         }
         remove(stale, findings);
         positions().removeStale(findings);
+        if (origin.isBackup()) {
+            detachFromOtherBackups();
+        }
         // The stale segments may have made the copy of a closed log look like that of a running one.
         if (origin.isLive()
                 && !stale.isEmpty()
                 && !LogOrigin.read(fileSystem, logDir.directory(), stored).isLive()) {
             origin = new LogOrigin(LogOrigin.Kind.CLOSED_COPY, bounds, stored, origin.logStart());
+        }
+    }
+
+    /** The log changes these files in place, and {@code cp -al} shares them between the generations of a backup. */
+    private void detachFromOtherBackups() throws IOException {
+        final long last = LastSegment.in(fileSystem, logDir.directory()).baseOffset();
+        for (final Path file :
+                List.of(LogFile.BOUNDS.in(logDir.directory()), logDir.path(Math.max(0, last), LogFile.SEGMENT))) {
+            HardLinks.detach(fileSystem, file, SmallFile.temporaryOf(file));
         }
     }
 
