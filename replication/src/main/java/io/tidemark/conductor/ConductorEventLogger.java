@@ -242,7 +242,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
                 "Broker {} took its replica of {} offline: the log failed and will be reopened; {}",
                 brokerId,
                 partition,
-                Runner.isOutOfMemory(cause) ? "check the memory of this JVM" : "check the disk",
+                Runner.isOutOfMemory(cause) ? "check the memory of this JVM" : adviceFor(cause),
                 cause);
     }
 
@@ -257,11 +257,16 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
             return;
         }
         LOG.error(
-                "Broker {} cannot open the log of {}: the replica is offline until a retry succeeds; "
-                        + "check the disk",
+                "Broker {} cannot open the log of {}: the replica is offline until a retry succeeds; {}",
                 brokerId,
                 topicPartition,
+                adviceFor(cause),
                 cause);
+    }
+
+    /** The log's own error tells permissions from a failed disk. */
+    private static String adviceFor(Throwable cause) {
+        return cause instanceof StorageException ? String.valueOf(cause.getMessage()) : "check the disk";
     }
 
     @Override

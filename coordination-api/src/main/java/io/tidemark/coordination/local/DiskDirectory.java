@@ -1,14 +1,21 @@
 package io.tidemark.coordination.local;
 
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import io.tidemark.coordination.spi.BackgroundFailures;
 import io.tidemark.coordination.spi.DurableFiles;
 import io.tidemark.coordination.spi.LockFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.AsynchronousFileChannel;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.jspecify.annotations.Nullable;
 
 /** A directory on the real file system. Avoids file channels that an interrupt would close. */
@@ -31,12 +38,20 @@ final class DiskDirectory implements StoreDirectory {
     public boolean tryLock() throws IOException {
         if (!Files.isDirectory(directory)) {
             Files.createDirectories(directory);
+            keepAccess(directory);
             Path parent = directory.getParent();
             if (parent != null) {
                 DurableFiles.forceDirectory(parent);
             }
         }
-        lock = LockFile.tryLock(directory.resolve(LOCK_FILE));
+        Path file = directory.resolve(LOCK_FILE);
+        try {
+            // Before the lock is taken, because setting the mode closes a descriptor, which would release it.
+            keepAccess(Files.createFile(file));
+        } catch (FileAlreadyExistsException usual) {
+            // It keeps its owner.
+        }
+        lock = LockFile.tryLock(file);
         return lock != null;
     }
 
@@ -52,12 +67,56 @@ final class DiskDirectory implements StoreDirectory {
     @Override
     public Output create(String name) throws IOException {
         Path file = directory.resolve(name);
-        OutputStream stream = Files.newOutputStream(file);
+        // What a killed process has left may be another user's, or a link.
+        Files.deleteIfExists(file);
+        OutputStream stream = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW);
         try {
+            keepAccess(file);
             return new DiskOutput(stream, AsynchronousFileChannel.open(file, StandardOpenOption.WRITE));
         } catch (IOException | RuntimeException | Error failed) {
             stream.close();
             throw failed;
+        }
+    }
+
+    /**
+     * Gives what root has created the owner, group and mode of the journal, or else of the broker's data directory
+     * around it. Every open replaces the journal, so even an export would otherwise take it from the broker's user.
+     */
+    private void keepAccess(Path created) {
+        Path journal = directory.resolve(Journal.FILE);
+        Path model = Files.exists(journal) || !directory.endsWith("coordination")
+                ? journal
+                : directory.resolveSibling("meta.properties");
+        PosixFileAttributeView view = Files.getFileAttributeView(created, PosixFileAttributeView.class, NOFOLLOW_LINKS);
+        if (view == null
+                || !"root".equals(System.getProperty("user.name"))
+                || !Files.isRegularFile(model, NOFOLLOW_LINKS)) {
+            return;
+        }
+        try {
+            PosixFileAttributes old = Files.readAttributes(model, PosixFileAttributes.class, NOFOLLOW_LINKS);
+            if (!old.owner().equals(view.getOwner())) {
+                String mode = PosixFilePermissions.toString(old.permissions());
+                view.setPermissions(PosixFilePermissions.fromString(
+                        Files.isDirectory(created, NOFOLLOW_LINKS) ? mode.replaceAll("r(.)-", "r$1x") : mode));
+                view.setGroup(old.group());
+                view.setOwner(old.owner());
+            }
+        } catch (IOException refused) {
+            BackgroundFailures.report(
+                    "Giving a new file to the broker's user (file=" + created + "; use 'chown -R' instead)", refused);
+        }
+    }
+
+    /** Returns the end of an error about a file that this process may not use or create. */
+    static String describeDenial(Path file) {
+        Path denied = Files.exists(file) ? file : file.resolveSibling("");
+        String advice = "; run as the broker's user, and give that user its files with 'chown -R'";
+        try {
+            return "; permission denied: file=" + denied + ", owner=" + Files.getOwner(denied) + advice;
+        } catch (IOException unknown) {
+            return advice;
         }
     }
 

@@ -6,6 +6,8 @@ import io.tidemark.coordination.Entry;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -55,9 +57,16 @@ final class Journal implements AutoCloseable {
             journal.closeAfter(failed);
             throw new CoordinationException(
                     "cannot open the directory of a local: store: directory=" + directory.path() + ", reason=" + failed
-                            + "; check that it is a writable directory with free space",
+                            + adviceFor(failed),
                     failed);
         }
+    }
+
+    private static String adviceFor(IOException failure) {
+        if (failure instanceof AccessDeniedException denied && denied.getFile() != null) {
+            return DiskDirectory.describeDenial(Path.of(denied.getFile()));
+        }
+        return "; check that it is a writable directory with free space";
     }
 
     private void begin() throws IOException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.ConnectionLostException;
@@ -22,8 +23,10 @@ import io.tidemark.coordination.TooLargeException;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Version;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,6 +96,19 @@ final class LocalDurableTest {
             committed(client.commit(
                     Txn.builder().update(Key.of("/stays"), new byte[4], version).build()));
         }
+    }
+
+    @Test
+    void shouldKeepTheOwnerOfTheJournalWhenRootOpensIt() throws IOException {
+        assumeTrue("root".equals(System.getProperty("user.name")), "only root can change the owner of a file");
+        openDisk().close();
+        Path journal = directory.resolve("c").resolve(Journal.FILE);
+        Files.setAttribute(journal, "unix:uid", 4242);
+        Files.setAttribute(journal, "unix:gid", 4343);
+        Files.setPosixFilePermissions(journal, PosixFilePermissions.fromString("rw-rw----"));
+        Map<String, Object> before = Files.readAttributes(journal, "unix:uid,gid,mode");
+        openDisk().close();
+        assertEquals(before, Files.readAttributes(journal, "unix:uid,gid,mode"));
     }
 
     @Test

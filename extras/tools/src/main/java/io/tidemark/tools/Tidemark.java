@@ -62,6 +62,8 @@ public final class Tidemark implements Runnable, Subcommand.Root {
     /** A strong reference: the JDK loses the level of a logger that is garbage collected. */
     private static final Logger GRPC = Logger.getLogger("io.grpc");
 
+    private static final Set<String> FILE_TOOLS = Set.of("log", "remote", "metadata");
+
     private static final String NAME_CACHE_SECONDS = "2";
 
     private final Terminal terminal;
@@ -84,6 +86,10 @@ public final class Tidemark implements Runnable, Subcommand.Root {
     public static void main(String[] args) {
         if (System.getProperty(LOG_LEVEL) == null) {
             System.setProperty(LOG_LEVEL, logLevel(List.of(args)));
+        }
+        if (args.length > 0 && FILE_TOOLS.contains(args[0])) {
+            // The files that these create in a log get the owner, group and mode of its other files.
+            System.setProperty("tidemark.tool", "true");
         }
         // gRPC logs its choice of socket type at INFO, bypassing logback.
         GRPC.setLevel(Level.WARNING);

@@ -13,6 +13,7 @@ import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.StoreView;
 import io.tidemark.log.store.LogDirectories;
@@ -180,8 +181,8 @@ public final class Backups {
                                 + " and run the backup again",
                         cause)
                 : new StorageException(
-                        "log cannot be backed up" + where + ", cause=" + cause
-                                + "; check the permissions and both disks, and run the backup again",
+                        "log cannot be backed up" + where + ", cause=" + cause + "; "
+                                + Denials.adviceOr(cause, "check both disks") + ", and run the backup again",
                         cause);
     }
 }

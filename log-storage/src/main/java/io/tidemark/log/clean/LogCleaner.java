@@ -6,6 +6,7 @@ import io.tidemark.log.checkpoint.CleanerCheckpoint;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.read.TransactionMarkers;
@@ -393,7 +394,7 @@ public final class LogCleaner {
         } catch (final NoSpaceException | NoDescriptorException e) {
             throw new DiskFullException(problem(e) + "; free some space or file descriptors and try again", e);
         } catch (final IOException | InternalError e) {
-            throw new StorageException(problem(e) + "; check the disk", e);
+            throw new StorageException(problem(e) + "; " + Denials.adviceFor(e), e);
         }
         status.requireWritable();
     }

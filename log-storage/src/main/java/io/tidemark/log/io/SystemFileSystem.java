@@ -27,7 +27,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The local file system, accessed through {@code java.nio}. Stateless. */
+/** The local file system, accessed through {@code java.nio}. Thread-safe. */
 public final class SystemFileSystem implements FileSystem {
     private static final Set<String> COPY_ON_WRITE = Set.of("btrfs", "zfs", "bcachefs");
     /** Types that have no sparse files, or may have none, so that a mapping would allocate a whole segment. */
@@ -47,6 +47,8 @@ public final class SystemFileSystem implements FileSystem {
     private static final String BIRTH = "unix:dev,creationTime,lastModifiedTime";
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
+    private final NewFiles newFiles = new NewFiles();
+
     /** Creates an instance. */
     public SystemFileSystem() {}
 
@@ -59,7 +61,9 @@ public final class SystemFileSystem implements FileSystem {
             case CREATE_NEW -> Set.of(READ, WRITE, CREATE_NEW);
         };
         try {
-            final FileChannel channel = OsErrors.open(path, () -> FileChannel.open(path, options));
+            final boolean creates = mode == OpenMode.CREATE || mode == OpenMode.CREATE_NEW;
+            final FileChannel channel =
+                    OsErrors.open(path, () -> creates ? newFiles.open(path, options) : FileChannel.open(path, options));
             return isWindows() ? new WindowsHandle(path, mode, channel) : new ChannelHandle(path, mode, channel);
         } catch (final IOException e) {
             throw OsErrors.ofCreate(path, e);
@@ -143,7 +147,7 @@ public final class SystemFileSystem implements FileSystem {
     @Override
     public void createDirectories(Path directory) throws IOException {
         try {
-            Files.createDirectories(directory);
+            newFiles.createDirectories(directory);
         } catch (final IOException e) {
             throw OsErrors.ofCreate(directory, e);
         }
@@ -192,6 +196,7 @@ public final class SystemFileSystem implements FileSystem {
 
     @Override
     public Closeable lock(Path path) throws IOException {
+        newFiles.createLock(path);
         return held(LockFile.tryLock(path), path);
     }
 

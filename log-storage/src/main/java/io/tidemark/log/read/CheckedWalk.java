@@ -3,6 +3,7 @@ package io.tidemark.log.read;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.segment.BatchOrder;
 import io.tidemark.log.segment.FileView;
 import io.tidemark.log.segment.LogView;
@@ -200,6 +201,7 @@ public final class CheckedWalk {
 
     private StorageException unreadable(IOException cause) {
         return new StorageException(
-                "log cannot be read: directory=" + context.files().directory() + "; check the disk", cause);
+                "log cannot be read: directory=" + context.files().directory() + "; " + Denials.adviceFor(cause),
+                cause);
     }
 }

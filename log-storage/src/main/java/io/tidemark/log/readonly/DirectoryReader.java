@@ -11,6 +11,7 @@ import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.readonly.LogFiles.Listing;
@@ -238,7 +239,7 @@ public final class DirectoryReader {
             }
         }
         throw new StorageException(
-                "log cannot be read: directory=" + files.directory() + "; check the permissions and the disk", failure);
+                "log cannot be read: directory=" + files.directory() + "; " + Denials.adviceFor(failure), failure);
     }
 
     private Outcome<DirectBuffer> tryRead(Listing listing, long offset) throws IOException {

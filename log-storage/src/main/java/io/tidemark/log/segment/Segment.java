@@ -11,6 +11,7 @@ import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.Denials;
 import java.io.IOException;
 import java.lang.invoke.ConstantBootstraps;
 import java.lang.invoke.MethodHandles;
@@ -247,7 +248,7 @@ public final class Segment {
                         "segment cannot be mapped: "
                                 + (e instanceof NoSpaceException full && full.isLimit()
                                         ? e.getMessage()
-                                        : "file=" + path() + "; check the disk"),
+                                        : "file=" + path() + "; " + Denials.adviceFor(e)),
                         e);
             }
         }

@@ -6,6 +6,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.io.internal.WholeTransfer;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
@@ -290,7 +291,9 @@ public record SegmentDirectory(
             } while (scanner.skipCorruptionBelow(Long.MAX_VALUE));
         } catch (final IOException e) {
             throw new StorageException(
-                    "segment cannot be read to rebuild its indexes: file=" + segment.path() + "; check the disk", e);
+                    "segment cannot be read to rebuild its indexes: file=" + segment.path() + "; "
+                            + Denials.adviceFor(e),
+                    e);
         }
         builder.finish();
         return builder;

@@ -4,6 +4,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
+import io.tidemark.log.io.internal.Denials;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +100,8 @@ final class SegmentSource {
     }
 
     private StorageException unreadable(IOException cause) {
-        return new StorageException("segment cannot be read: file=" + segment.path() + "; check the disk", cause);
+        return new StorageException(
+                "segment cannot be read: file=" + segment.path() + "; " + Denials.adviceFor(cause), cause);
     }
 
     synchronized void hold() {

@@ -2,6 +2,7 @@ package io.tidemark.log.state;
 
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.thread.Runner;
 import org.jspecify.annotations.Nullable;
 
@@ -53,7 +54,7 @@ public final class LogStatus {
         return new StorageException(
                 what + ": log=" + context.partition() + ", directory="
                         + context.files().directory()
-                        + "; see the cause, check the disk, then close and open the log again",
+                        + "; see the cause, " + Denials.adviceFor(failure) + ", then close and open the log again",
                 failure);
     }
 
@@ -75,7 +76,7 @@ public final class LogStatus {
             }
             final String text = what + ": log=" + context.partition() + ", directory="
                     + context.files().directory()
-                    + "; the log now rejects writes: check the disk, then close and open it again";
+                    + "; the log now rejects writes: " + Denials.adviceFor(cause) + ", then close and open it again";
             error = cause instanceof CorruptLogException
                     ? new CorruptLogException(text, cause)
                     : new StorageException(text, cause);
@@ -151,7 +152,7 @@ public final class LogStatus {
                 ? new StorageException(
                         "log had failed before it was closed, so records may be lost: log=" + context.partition()
                                 + ", directory=" + context.files().directory()
-                                + "; see the cause, check the disk, then open the log again",
+                                + "; see the cause, " + Denials.adviceFor(failure) + ", then open the log again",
                         failure)
                 : null;
     }

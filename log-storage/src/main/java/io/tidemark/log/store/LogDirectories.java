@@ -11,6 +11,7 @@ import io.tidemark.log.checkpoint.SmallNumber;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.recovery.UnfinishedDirectory;
@@ -307,6 +308,6 @@ public final class LogDirectories {
         }
         return cause instanceof NoSpaceException
                 ? new DiskFullException(what + ": directory=" + directory + "; free some space and try again", cause)
-                : new StorageException(what + ": directory=" + directory + "; check the disk", cause);
+                : new StorageException(what + ": directory=" + directory + "; " + Denials.adviceFor(cause), cause);
     }
 }

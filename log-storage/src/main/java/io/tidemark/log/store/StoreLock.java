@@ -3,6 +3,7 @@ package io.tidemark.log.store;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.LockHeldException;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.io.internal.DirectoryOwnership;
 import io.tidemark.log.layout.LogFile;
 import java.io.Closeable;
@@ -81,8 +82,8 @@ public final class StoreLock {
 
     private static StorageException notOpened(Path directory, Exception cause) {
         return new StorageException(
-                "data directory cannot be opened: directory=" + directory
-                        + "; check that it is a directory and can be written",
+                "data directory cannot be opened: directory=" + directory + "; "
+                        + Denials.adviceOr(cause, "check that it is a directory and can be written"),
                 cause);
     }
 }

@@ -5,6 +5,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.WallClockHistory;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.state.StoreClock;
 import io.tidemark.log.state.StoreContext;
@@ -204,7 +205,7 @@ public final class StoreMaintenance {
         if (nowMs >= nextWarningMs && !context.ownership().hasEnded()) {
             nextWarningMs = nowMs + WARNING_INTERVAL_MS;
             Warnings.ofStore("cannot write a checkpoint or delete old segments: directory=" + directory + ", cause="
-                    + cause + "; check the disk");
+                    + cause + "; " + Denials.adviceFor(cause));
         }
     }
 }

@@ -4,6 +4,7 @@ import io.tidemark.log.RecoveryListener;
 import io.tidemark.log.RecoveryReport;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.io.internal.LoggerNames;
 import java.util.List;
 import java.util.Optional;
@@ -65,7 +66,8 @@ public final class StoreRecovery {
             reportFailed(
                     partition,
                     new StorageException(
-                            "log cannot be recovered: log=" + partition + ", cause=" + e + "; check the disk", e));
+                            "log cannot be recovered: log=" + partition + ", cause=" + e + "; " + Denials.adviceFor(e),
+                            e));
             return;
         }
         synchronized (this) {

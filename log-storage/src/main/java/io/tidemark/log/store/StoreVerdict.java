@@ -15,6 +15,7 @@ import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
@@ -22,6 +23,7 @@ import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.recovery.LogRecovery;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -204,6 +206,9 @@ public final class StoreVerdict {
     private <T> @Nullable T attempt(Path file, LogDirectories.Step<T> step) {
         try {
             return step.run();
+        } catch (final AccessDeniedException e) {
+            rejections.accept(file, Denials.adviceFor(e));
+            return null;
         } catch (final IOException | StorageException e) {
             rejections.accept(file, e instanceof StorageException ? String.valueOf(e.getMessage()) : e.toString());
             return null;

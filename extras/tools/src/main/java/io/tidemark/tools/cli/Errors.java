@@ -83,7 +83,7 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
         if (e instanceof IOException io) {
             String text = Directories.describe(io);
             return io instanceof java.nio.file.FileSystemException file && file.getFile() != null
-                    ? text + ": path=" + file.getFile()
+                    ? text + ": path=" + file.getFile() + Directories.ownerIfDenied(file)
                     : text;
         }
         String message = e.getMessage();

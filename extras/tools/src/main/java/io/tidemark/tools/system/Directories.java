@@ -131,6 +131,15 @@ public final class Directories {
         });
     }
 
+    /** Returns the owner of a file whose permissions have caused the error, as a detail that follows its path. */
+    public static String ownerIfDenied(FileSystemException e) {
+        try {
+            return e instanceof AccessDeniedException ? ", owner=" + Files.getOwner(Path.of(e.getFile())) : "";
+        } catch (IOException unknown) {
+            return "";
+        }
+    }
+
     /** Describes an I/O error. The message of many file system exceptions is only a path. */
     public static String describe(IOException e) {
         if (e instanceof NoSuchFileException absent) {
