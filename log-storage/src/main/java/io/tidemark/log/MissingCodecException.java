@@ -1,19 +1,23 @@
 package io.tidemark.log;
 
-/** Thrown when the library for a compression codec cannot be loaded. Nothing was stored. */
+import io.tidemark.log.codec.CodecDiagnosis;
+
+/**
+ * Thrown when the library for a compression codec is missing, or cannot load its native code. The message names the
+ * cause and the remedy. Nothing was stored.
+ */
 public final class MissingCodecException extends InvalidBatchException {
     private static final long serialVersionUID = 1L;
 
     /**
      * Creates the exception.
      *
-     * @param compression the compression whose library is missing
+     * @param compression the compression whose library cannot be loaded
      * @param cause the cause
      */
     public MissingCodecException(Compression compression, Throwable cause) {
         super("the library of a codec cannot be loaded: codec=" + compression.label() + ", artifact="
-                + compression.artifact() + "; put the artifact on the class path or the module path, or produce with"
-                + " another compression");
+                + compression.artifact() + "; " + CodecDiagnosis.explain(compression, cause));
         initCause(cause);
     }
 }

@@ -230,6 +230,12 @@ class CompressedRecordsTest {
                                     .join());
                     String text = String.valueOf(rejected.getMessage());
                     assertTrue(text.contains("artifact=com.github.luben:zstd-jni"), text);
+                    assertTrue(text.contains("on the broker that leads the partition"), text);
+                    String logged = output.lines()
+                            .filter(line -> line.contains("the broker rejects compressed batches"))
+                            .findFirst()
+                            .orElseThrow();
+                    assertTrue(logged.contains("artifact=com.github.luben:zstd-jni"), logged);
                 }
                 try (Producer producer = client.producer()) {
                     assertEquals(

@@ -5,6 +5,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import org.xerial.snappy.Snappy;
+import org.xerial.snappy.SnappyError;
 import org.xerial.snappy.SnappyOutputStream;
 
 /**
@@ -18,6 +19,15 @@ final class SnappyCodec implements Codec {
     static final int HEADER = 16;
 
     private static final int BLOCK = 32 * 1024;
+
+    /** Loads the native code. On an unsupported platform, the library throws an error that is no linkage error. */
+    SnappyCodec() {
+        try {
+            final var unused = Snappy.maxCompressedLength(0);
+        } catch (final SnappyError e) {
+            throw (UnsatisfiedLinkError) new UnsatisfiedLinkError(e.getMessage()).initCause(e);
+        }
+    }
 
     @Override
     public int compress(byte[] from, int length, byte[] to, int room) throws IOException {

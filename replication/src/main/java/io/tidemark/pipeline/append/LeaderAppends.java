@@ -1,9 +1,11 @@
 package io.tidemark.pipeline.append;
 
 import io.tidemark.image.ClusterImage;
+import io.tidemark.log.Compression;
 import io.tidemark.log.CorruptBatchException;
 import io.tidemark.log.DiskFullException;
 import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.SizeLimitException;
 import io.tidemark.log.StorageException;
@@ -24,9 +26,13 @@ import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.pipeline.state.TopicRules;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
+import java.util.EnumSet;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.EpochClock;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Appends a produce request's batch or marker as the leader.
@@ -36,6 +42,8 @@ import org.agrona.concurrent.EpochClock;
  * checks of its transaction, its producer, its conditions and its topic, in that order.
  */
 final class LeaderAppends {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderAppends.class);
+
     private final EpochClock wallClock;
     private final LeaseRule lease;
     private final Supplier<ClusterImage> image;
@@ -45,6 +53,7 @@ final class LeaderAppends {
     private final TransactionAppends transactions;
     private final AppendConditions conditions = new AppendConditions();
     private final RecordBatch batch = new RecordBatch();
+    private final Set<Compression> reportedCodecs = EnumSet.noneOf(Compression.class);
 
     LeaderAppends(LaneContext context, LaneFaults faults, FullLogs fullLogs) {
         this.wallClock = context.wallClock();
@@ -92,6 +101,12 @@ final class LeaderAppends {
             append(event, partition);
         } catch (CorruptBatchException e) {
             event.fail(ErrorCode.CORRUPT_BATCH, e.getMessage());
+        } catch (MissingCodecException e) {
+            // Some Kafka clients show only the error code.
+            if (reportedCodecs.add(batch.compression())) {
+                LOG.error("the broker rejects compressed batches, because {}", e.getMessage());
+            }
+            event.fail(ErrorCode.INVALID_REQUEST, "on the broker that leads the partition, " + e.getMessage());
         } catch (InvalidBatchException | SizeLimitException e) {
             event.fail(ErrorCode.INVALID_REQUEST, e.getMessage());
         } catch (DiskFullException e) {

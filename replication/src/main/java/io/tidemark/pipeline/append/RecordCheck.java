@@ -1,6 +1,7 @@
 package io.tidemark.pipeline.append;
 
 import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordSummaryHandler;
 import io.tidemark.pipeline.event.ReplicationEvent;
@@ -57,6 +58,8 @@ final class RecordCheck implements RecordSummaryHandler {
         batch.ensureValid();
         try {
             batch.summarizeRecords(this);
+        } catch (MissingCodecException notOfARecord) {
+            throw notOfARecord;
         } catch (InvalidBatchException e) {
             add(() -> String.valueOf(e.getMessage()));
         }
