@@ -76,7 +76,8 @@ public final class S3ObjectStore implements RetryingObjectStore.Adjustable {
      *
      * <p>The shared client closes with the last of its stores. If a full heap has closed it, it is replaced.
      *
-     * @throws IllegalArgumentException if the location is invalid, or its region is unknown
+     * @throws IllegalArgumentException if the location is invalid, its region is unknown, or a library of the client is
+     *     missing or too old
      */
     public static S3ObjectStore open(URI location) {
         return open(location, TIMEOUT);
@@ -84,7 +85,17 @@ public final class S3ObjectStore implements RetryingObjectStore.Adjustable {
 
     static S3ObjectStore open(URI location, Duration timeout) {
         final S3Location parsed = S3Location.parse(location);
-        return new S3ObjectStore(new Clients(parsed), parsed, timeout);
+        try {
+            return new S3ObjectStore(new Clients(parsed), parsed, timeout);
+        } catch (final LinkageError e) {
+            // Callers handle this type like an absent tidemark-remote-s3, and do not try again.
+            throw new IllegalArgumentException(
+                    "a library of the S3 client is missing or too old: location=" + parsed + ", cause=" + e
+                            + "; S3 needs httpclient5 5.4 or newer, httpcore5 and httpcore5-h2 5.3 or newer, and one"
+                            + " version of all AWS SDK modules. The BOM of Spring Boot 3.3 or earlier selects an older"
+                            + " HttpClient: use Boot 3.4 or newer, or override those three versions",
+                    e);
+        }
     }
 
     /**
