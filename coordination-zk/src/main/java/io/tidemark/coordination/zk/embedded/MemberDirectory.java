@@ -7,10 +7,13 @@ import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import org.apache.zookeeper.server.ZKDatabase;
 import org.apache.zookeeper.server.persistence.FilePadding;
 import org.apache.zookeeper.server.persistence.Util;
+import org.apache.zookeeper.server.quorum.Leader.Proposal;
 
 /** A member's snapshots and transaction logs, and the bounds on their size. Used by the member's own thread. */
 final class MemberDirectory {
@@ -107,9 +110,20 @@ final class MemberDirectory {
                         ? Long.MAX_VALUE
                         : size;
             }
+
+            /** If this is false, a leader warns of an "unhandled scenario" before it sends a snapshot. */
+            @Override
+            public boolean isTxnLogSyncEnabled() {
+                return true;
+            }
+
+            /** A follower that needs more than the transactions in memory gets a snapshot, and never the log. */
+            @Override
+            public Iterator<Proposal> getProposalsFromTxnLog(long startZxid, long sizeLimit) {
+                return Collections.emptyIterator();
+            }
         };
         database.commitLogCount = TRANSACTIONS_IN_MEMORY;
-        database.setSnapshotSizeFactor(-1);
         return database;
     }
 

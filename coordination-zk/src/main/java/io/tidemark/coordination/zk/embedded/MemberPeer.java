@@ -6,6 +6,7 @@ import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.StringReader;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.HashMap;
 import java.util.List;
@@ -131,11 +132,20 @@ final class MemberPeer extends QuorumPeer implements Peer {
         setQuorumVerifier(verifier(roster), false);
         initConfigInZKDatabase();
         tlsPort = tls == null ? null : new TlsClientPort(tls);
-        ServerCnxnFactory clients = tlsPort == null ? new NIOServerCnxnFactory() : tlsPort.factory();
-        clients.configure(addresses.listening(own.clientPort()), CONNECTIONS_PER_HOST_MAX, -1, false);
-        setCnxnFactory(clients);
+        InetSocketAddress address = addresses.listening(own.clientPort());
+        setCnxnFactory(tlsPort == null ? plainPort(address) : tlsPort.factory(address, CONNECTIONS_PER_HOST_MAX));
         start();
         startGreeting();
+    }
+
+    private static ServerCnxnFactory plainPort(InetSocketAddress address) throws IOException {
+        ServerCnxnFactory port = new NIOServerCnxnFactory() {
+            /** The inherited method reads a total limit from a JVM-wide property, and warns if that is not set. */
+            @Override
+            protected void initMaxCnxns() {}
+        };
+        port.configure(address, CONNECTIONS_PER_HOST_MAX, -1, false);
+        return port;
     }
 
     @Override
@@ -418,6 +428,12 @@ final class MemberPeer extends QuorumPeer implements Peer {
     @Override
     public QuorumVerifier setQuorumVerifier(QuorumVerifier verifier, boolean writeToDisk) {
         return super.setQuorumVerifier(verifier, false);
+    }
+
+    /** The inherited method also returns null without a configuration file, but warns. */
+    @Override
+    public @Nullable String getNextDynamicConfigFilename() {
+        return null;
     }
 
     @Override

@@ -7,6 +7,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.server.quorum.MultipleAddresses;
 import org.apache.zookeeper.server.quorum.QuorumCnxManager;
 import org.apache.zookeeper.server.quorum.auth.NullQuorumAuthLearner;
@@ -60,6 +61,16 @@ final class PeerPorts extends QuorumCnxManager {
         super.halt();
     }
 
+    /** {@link MemberThreads#wake} interrupts the caller so that it checks its stop flag. It would log a warning. */
+    @Override
+    public @Nullable Message pollRecvQueue(long timeout, TimeUnit unit) {
+        try {
+            return super.pollRecvQueue(timeout, unit);
+        } catch (InterruptedException woken) {
+            return null;
+        }
+    }
+
     /** ZooKeeper can still send a vote after {@link #halt}, and would log the rejected task as an error. */
     @Override
     public boolean initiateConnectionAsync(MultipleAddresses address, Long serverId) {
@@ -78,7 +89,8 @@ final class PeerPorts extends QuorumCnxManager {
         try {
             socket = GreetingWire.newSocket(tls);
             GreetingWire.connect(socket, to);
-            if (greet(socket, to, membership)) {
+            // The other member may have connected during the greeting, and would close that connection for this one.
+            if (greet(socket, to, membership) && !connectedToPeer(serverId)) {
                 Internals.call(
                         QuorumCnxManager.class,
                         "startConnection",

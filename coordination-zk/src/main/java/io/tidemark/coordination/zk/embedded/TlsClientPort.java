@@ -8,6 +8,7 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.tidemark.coordination.spi.TlsCache;
+import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import org.apache.zookeeper.server.NettyServerCnxnFactory;
@@ -41,7 +42,10 @@ final class TlsClientPort {
         });
     }
 
-    ServerCnxnFactory factory() {
+    /** Replaces ZooKeeper's {@code configure}, which warns unless a JVM-wide property limits the connections. */
+    ServerCnxnFactory factory(InetSocketAddress address, int connectionsPerHostMax) {
+        Internals.set(NettyServerCnxnFactory.class, "localAddress", factory, address);
+        factory.setMaxClientCnxnsPerHost(connectionsPerHostMax);
         return factory;
     }
 

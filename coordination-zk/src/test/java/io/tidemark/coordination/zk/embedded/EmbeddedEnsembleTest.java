@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Tag;
@@ -55,6 +56,14 @@ class EmbeddedEnsembleTest {
 
     private static void assertContains(String text, String part) {
         assertTrue(text.contains(part), text);
+    }
+
+    /** ZooKeeper logs other warnings at each start and stop, however it is embedded. */
+    private static void assertNoAvoidableWarning(List<String> logged) {
+        assertTrue(logged.stream().anyMatch(line -> line.startsWith("WARN org.apache.zookeeper")), logged::toString);
+        Pattern avoidable =
+                Pattern.compile("maxCnxns|configFilename|txnLogSyncEnabled=false|while waiting for new message");
+        assertEquals(List.of(), logged.stream().filter(avoidable.asPredicate()).toList());
     }
 
     private static void assertWaits(CoordinationServer member, String reason) {
@@ -100,21 +109,30 @@ class EmbeddedEnsembleTest {
     }
 
     @Test
-    void shouldLogNoErrorInARollingRestart() {
+    void shouldLogNoErrorOrAvoidableWarningInARollingRestart() {
         try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {
             ensemble.up(1, 2, 3);
             Runnable rollingRestart = () -> List.of(1, 2, 3).forEach(id -> {
                 ensemble.stop(id);
+                if (id == 1) {
+                    // Member 1 misses more transactions than the leader keeps in memory.
+                    try (Coordination client = ensemble.connect(PLAIN)) {
+                        for (int key = 0; key < 20; key++) {
+                            MemberMain.create(client, key, 1);
+                        }
+                    }
+                }
                 ensemble.up(id);
                 Await.until(
                         () -> "all members to serve",
                         () -> Stream.of(1, 2, 3)
                                 .allMatch(each -> ensemble.greeting(each).servingMs() >= 0));
             });
-            List<String> errors = ensemble.errorsDuring(rollingRestart);
+            List<String> logged = ensemble.loggedDuring(rollingRestart);
+            assertNoAvoidableWarning(logged);
             // These members return during the election, so a follower can choose a leader that then does not win.
-            errors.removeIf(error -> error.contains(".Learner: "));
-            assertEquals(List.of(), errors);
+            logged.removeIf(line -> line.startsWith("WARN") || line.contains(".Learner: "));
+            assertEquals(List.of(), logged);
         }
     }
 
@@ -149,9 +167,11 @@ class EmbeddedEnsembleTest {
                 write(client);
             }
             // The election ports still accept members.
-            ensemble.stop(1);
-            assertEquals(List.of(), ensemble.threads(1));
-            Await.done(ensemble.start(1).joined());
+            assertNoAvoidableWarning(ensemble.loggedDuring(() -> {
+                ensemble.stop(1);
+                assertEquals(List.of(), ensemble.threads(1));
+                Await.done(ensemble.start(1).joined());
+            }));
         }
         assertEquals(
                 List.of(),

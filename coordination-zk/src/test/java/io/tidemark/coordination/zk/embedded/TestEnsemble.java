@@ -5,8 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.AppenderBase;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.turbo.TurboFilter;
+import ch.qos.logback.core.spi.FilterReply;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
@@ -33,6 +34,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
+import org.slf4j.Marker;
+import org.slf4j.helpers.MessageFormatter;
 
 /** Embedded members on free loopback ports of this JVM. */
 final class TestEnsemble implements AutoCloseable {
@@ -147,28 +150,30 @@ final class TestEnsemble implements AutoCloseable {
                 .toList();
     }
 
-    /** Returns the errors that the members' threads log during an action. */
-    List<String> errorsDuring(Runnable action) {
+    /** Returns the warnings and errors of the members' threads during an action, whatever the loggers' levels. */
+    List<String> loggedDuring(Runnable action) {
         List<String> groups = running.keySet().stream().map(this::name).toList();
-        List<String> errors = new CopyOnWriteArrayList<>();
-        AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
+        List<String> lines = new CopyOnWriteArrayList<>();
+        TurboFilter recorder = new TurboFilter() {
             @Override
-            protected void append(ILoggingEvent event) {
+            public FilterReply decide(
+                    Marker marker, Logger logger, Level level, String format, Object[] values, Throwable thrown) {
                 String group = Thread.currentThread().getThreadGroup().getName();
-                if (event.getLevel().equals(Level.ERROR) && groups.contains(group)) {
-                    errors.add(event.getLoggerName() + ": " + event.getFormattedMessage());
+                if (format != null && level.isGreaterOrEqual(Level.WARN) && groups.contains(group)) {
+                    lines.add(
+                            level + " " + logger.getName() + ": " + MessageFormatter.basicArrayFormat(format, values));
                 }
+                return FilterReply.NEUTRAL;
             }
         };
-        Logger logger = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
-        appender.start();
-        logger.addAppender(appender);
+        LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        context.addTurboFilter(recorder);
         try {
             action.run();
         } finally {
-            logger.detachAppender(appender);
+            context.getTurboFilterList().remove(recorder);
         }
-        return errors;
+        return lines;
     }
 
     private String name(int id) {
