@@ -106,18 +106,30 @@ class ReleasedOutboxIdsTest {
     }
 
     /**
-     * The group loses its offsets, so the inbox gets the release's two records again at their positions. It knows the
-     * second copy of the restored row only by its id.
+     * The group first continues behind the release's two records, so only the release's row for the id prevents a
+     * second bill for the restored one. It then loses its offsets, and gets all records again at their positions.
      */
     private static void assertBillsOnce(DataSource source, Client client) throws SQLException {
         assertEquals(List.of("billed", "restored"), SampleOutbox.bills(source));
+        assertEquals(
+                1, client.admin().listConsumerGroupOffsets(SampleOutbox.GROUP).size());
+        assertEquals(
+                List.of("billed", "first-by-id", "first-by-token", LAST, "restored"), billUntil(LAST, source, client));
+
         client.admin().deleteConsumerGroup(SampleOutbox.GROUP);
+        SampleCluster.send(client, SampleOutbox.ORDERS.name(), "direct");
+        assertEquals(
+                List.of("billed", "direct", "first-by-id", "first-by-token", LAST, "restored"),
+                billUntil("direct", source, client));
+    }
+
+    private static List<String> billUntil(String value, DataSource source, Client client) throws SQLException {
         try (Inbox inbox = Inbox.open(source);
                 Listener listener = SampleOutbox.bill(inbox, client)) {
             Await.until(
-                    () -> "the last bill: " + listener.status(),
-                    () -> SampleOutbox.bills(source).contains(LAST));
+                    () -> "the bill " + value + ": " + listener.status(),
+                    () -> SampleOutbox.bills(source).contains(value));
         }
-        assertEquals(List.of("billed", "first-by-id", "first-by-token", LAST, "restored"), SampleOutbox.bills(source));
+        return SampleOutbox.bills(source);
     }
 }
