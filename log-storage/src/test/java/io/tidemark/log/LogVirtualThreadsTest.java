@@ -74,7 +74,7 @@ class LogVirtualThreadsTest {
         }
     }
 
-    private static final class Scenarios {
+    static final class Scenarios {
         static void shouldKeepEveryAcknowledgedRecordWhenCallsAreCancelled(Path directory) {
             final LogConfig config = LogConfig.builder().segmentBytes(2 << 20).build();
             final Log log = get(() -> Log.openShared(directory, config));
@@ -88,8 +88,8 @@ class LogVirtualThreadsTest {
             };
 
             repeatAndCancel(
-                    append::getAsLong,
-                    append::getAsLong,
+                    () -> assertTrue(append.getAsLong() < log.logEndOffset()),
+                    () -> assertTrue(append.getAsLong() < log.logEndOffset()),
                     () -> log.flush(append.getAsLong() + 1),
                     () -> log.flush(append.getAsLong() + 1),
                     () -> log.whenDurable(append.getAsLong()).get(),

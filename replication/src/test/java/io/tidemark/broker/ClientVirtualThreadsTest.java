@@ -50,7 +50,7 @@ class ClientVirtualThreadsTest {
         VirtualThreads.runScenarios(Scenarios.class, directory);
     }
 
-    private static final class Scenarios {
+    static final class Scenarios {
         private final AtomicLong numbers = new AtomicLong();
         private final Set<String> acknowledged = ConcurrentHashMap.newKeySet();
         private final Broker broker;
@@ -110,7 +110,7 @@ class ClientVirtualThreadsTest {
                     ProducerConfig.builder().bufferBytes(2 << 20).build()));
             final byte[] large = new byte[900_000];
             final Call flush = () -> {
-                remote.send(ORDERS, next(), "unawaited").whenComplete((position, failure) -> {});
+                remote.send(ORDERS.record(next(), "unawaited"), (position, failure) -> {});
                 remote.flush();
             };
             run(() -> client.admin().createTopic("large", 1, 1));

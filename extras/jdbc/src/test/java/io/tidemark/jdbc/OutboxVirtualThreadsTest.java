@@ -41,7 +41,7 @@ class OutboxVirtualThreadsTest {
         }
     }
 
-    private static final class Scenarios {
+    static final class Scenarios {
         static void shouldHandleEachCommittedOrderOnceWhenTransactionsAreCancelled(Path directory) throws Exception {
             HikariDataSource pool =
                     Sql.pool(Integer.parseInt(Files.readString(directory.resolveSibling("port"))), "public");

@@ -28,7 +28,7 @@ class MachineVirtualThreadsTest {
         VirtualThreads.runScenarios(Scenarios.class, directory);
     }
 
-    private static final class Scenarios {
+    static final class Scenarios {
         static void shouldApplyEachAcceptedCommandOnceWhenCallsAreCancelled(Path directory) {
             final Broker broker = get(() -> Broker.start(BrokerConfig.builder()
                     .brokerId(1)

@@ -80,8 +80,8 @@ public final class StoredSettings {
     }
 
     /**
-     * Applies the stored settings, before any other thread can see the log. It holds no monitor, because it may wait for
-     * the archive.
+     * Applies the stored settings, before any other thread can see the log. It holds no monitor, because it may wait
+     * for the archive.
      *
      * @param mayDefer whether a new log may store its defaults when it closes, so that creating it needs no fsync
      * @param archive what the log knows about its archive, if it has one

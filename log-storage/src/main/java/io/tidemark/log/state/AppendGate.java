@@ -23,7 +23,7 @@ public final class AppendGate {
     private volatile long deadlineNs;
     private final Signal stopped = new Signal();
     /** Created here, because linking a lambda on a nearly full stack throws {@link InternalError}. */
-    private final BooleanSupplier hasStopped = () -> !isWaiting;
+    private final BooleanSupplier hasStopped = this::hasStopped;
 
     /** Throws unless a batch may begin at an offset. */
     public void require(long offset) {
@@ -31,6 +31,10 @@ public final class AppendGate {
             stopped.awaitUninterruptibly(hasStopped, deadlineNs - SystemNanoClock.INSTANCE.nanoTime());
             check(offset);
         }
+    }
+
+    private boolean hasStopped() {
+        return !isWaiting;
     }
 
     private synchronized void check(long offset) {

@@ -11,6 +11,8 @@ import java.util.concurrent.locks.ReentrantLock;
 public final class Mutex implements AutoCloseable {
     private final ReentrantLock lock = new ReentrantLock();
 
+    public Mutex() {}
+
     /** Acquires the lock, for a {@code try} statement that releases it. */
     @SuppressWarnings("LockNotBeforeTry")
     public Mutex enter() {

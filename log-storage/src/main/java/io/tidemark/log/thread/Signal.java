@@ -20,6 +20,8 @@ public final class Signal {
 
     private volatile boolean hasWaiters;
 
+    public Signal() {}
+
     /** Makes the waiters check their conditions. Call it after the change. */
     public void wakeAll() {
         if (hasWaiters) {
