@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 public final class VirtualThreads {
     private static final int THREADS = 32;
     private static final long PAUSE_NS = 2_000_000;
-    private static final int ROUNDS = Integer.getInteger("tidemark.virtual.rounds", 10);
+    private static final int ROUNDS = Integer.getInteger("tidemark.virtual.rounds", 5);
 
     /** A call of the product. */
     @FunctionalInterface

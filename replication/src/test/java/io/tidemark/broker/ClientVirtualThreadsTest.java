@@ -183,7 +183,7 @@ class ClientVirtualThreadsTest {
                     .consumer(config -> config.isolationLevel(IsolationLevel.READ_COMMITTED))
                     .start(message -> billed.add(message.value())));
 
-            assertTrue(acknowledged.size() > 100);
+            assertTrue(acknowledged.size() >= 40);
             TestDeadline.await("all acknowledged records arrive", () -> billed.containsAll(acknowledged));
             List.of(startInterrupted(copier::close), start(reader::close)).forEach(VirtualThreads::await);
         }

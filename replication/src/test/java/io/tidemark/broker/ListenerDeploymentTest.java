@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -78,11 +79,15 @@ class ListenerDeploymentTest extends ListenerCase {
         start("delays");
         Supplier<Stream<Thread>> keepers = () -> Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> thread.getName().matches("tidemark-listener-.*-retries"));
+        awaitShares(client.admin().describeTopic("in").partitions().size());
         await("the thread runs", () -> keepers.get().findAny().isPresent());
 
         keepers.get().forEach(Thread::interrupt);
 
-        await("it can wait again", () -> keepers.get().noneMatch(Thread::isInterrupted));
+        // A thread that spins also clears its flag for a moment, but not while it parks.
+        Predicate<Thread> parks = thread ->
+                !thread.isInterrupted() && thread.getState() == Thread.State.TIMED_WAITING && !thread.isInterrupted();
+        await("it parks again", () -> keepers.get().allMatch(parks));
     }
 
     @Test

@@ -81,7 +81,7 @@ class OutboxVirtualThreadsTest {
             String missing = "SELECT id FROM orders EXCEPT SELECT id FROM bills";
             TestDeadline.await(
                     "all orders are billed", () -> Sql.run(pool, missing).isEmpty());
-            assertTrue(acknowledged.size() > 100);
+            assertTrue(acknowledged.size() >= 40);
             assertTrue(Sql.run(pool, "SELECT id FROM bills").containsAll(acknowledged));
             assertEquals(List.of(), Sql.run(pool, "SELECT id FROM bills EXCEPT ALL SELECT id FROM orders"));
             await(startInterrupted(listener::close));

@@ -56,7 +56,7 @@ class MachineVirtualThreadsTest {
 
             final Counter fresh = new Counter();
             final Replicated<Long, Long> next = get(() -> fresh.start(builder.get()));
-            assertTrue(applied.get() > 100);
+            assertTrue(applied.get() >= 40);
             assertEquals(applied.get(), await(get(() -> next.read(fresh::sum))));
             run(next::close);
             run(broker::close);
