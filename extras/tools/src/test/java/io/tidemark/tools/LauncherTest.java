@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import static java.nio.file.attribute.PosixFilePermission.OTHERS_READ;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -34,6 +35,7 @@ class LauncherTest {
             "rm",
             "flock",
             "cat",
+            "chmod",
             "cksum",
             "env",
             "uname");
@@ -171,6 +173,19 @@ class LauncherTest {
                         + project.toRealPath().resolve("extras/tools/target/tidemark-tools-1.jar")
                         + " io.tidemark.tools.Tidemark topic list\n",
                 second.output());
+    }
+
+    // A service's user runs what an administrator has built.
+    @Test
+    void shouldMakeTheJarsAsReadableAsOtherFiles() throws Exception {
+        packageWithMaven(MODULES);
+        Path jar = project.resolve("extras/tools/target/lib/some.jar");
+        var usual = Files.getPosixFilePermissions(jar);
+        Files.setPosixFilePermissions(jar, PosixFilePermissions.fromString("rw-------"));
+
+        assertFalse(builds());
+        assertEquals(
+                usual.contains(OTHERS_READ), Files.getPosixFilePermissions(jar).contains(OTHERS_READ));
     }
 
     @Test
