@@ -162,10 +162,10 @@ public final class Inbox implements AutoCloseable {
      * Checks that the transaction of {@link #add} can still commit. After an SQL error that the handler has caught,
      * PostgreSQL turns the commit into a rollback, and the driver reports success.
      *
-     * @throws SQLException if the transaction has failed or was rolled back
+     * @throws SQLException if the transaction has failed or was rolled back. Nothing that followed a rollback is kept
      */
     public void verify(Connection connection, String group, ConsumedRecord record) throws SQLException {
-        if (!table.contains(connection, group, record)) {
+        if (!table.confirm(connection, group, record)) {
             throw new SQLException("the handler has rolled back the inbox's transaction; throw instead", "25000");
         }
     }

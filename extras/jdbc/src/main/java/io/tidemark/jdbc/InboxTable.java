@@ -7,8 +7,8 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The inbox's statements in a handler's transaction. A record has one row: that of its id, or else that of its origin.
@@ -27,54 +27,49 @@ final class InboxTable {
             INSERT INTO tidemark_inbox AS added (group_id, topic, partition, record_offset, timestamp_ms, expires_at)
             SELECT ?::text, ?::text, ?::integer, ?::bigint, ?::bigint, now() + ?::bigint * interval '1 millisecond'
             WHERE %s ON CONFLICT DO NOTHING
-            RETURNING ctid::text, CASE
+            RETURNING CASE
                 WHEN partition >= 0 THEN false
                 WHEN current_setting('transaction_isolation') <> 'serializable' THEN EXISTS (
                     SELECT FROM tidemark_inbox WHERE (group_id, topic, partition, record_offset, timestamp_ms)
                         = (added.group_id, added.topic, ?::integer, ?::bigint, ?::bigint)) END""".formatted(Database.DURABLE);
 
-    private static final String REMOVE = "DELETE FROM tidemark_inbox WHERE ctid = ?::tid";
-
-    /**
-     * An inserted row.
-     *
-     * @param hasOriginRow whether the record's origin had a row already, or null if the statement has not looked
-     */
-    private record Added(String address, @Nullable Boolean hasOriginRow) {}
+    /** What an insert has found. */
+    private enum Found {
+        NOTHING,
+        /** The key's row, or the origin's. */
+        ROW,
+        /** Not the key's row. The transaction is serializable, so the statement has not looked for the origin's. */
+        UNKNOWN
+    }
 
     private final String add;
-    private final String remove;
     private final long retentionMs;
 
     InboxTable(Database database, Duration retention) {
         add = database.qualify(ADD);
-        remove = database.qualify(REMOVE);
         retentionMs = retention.toMillis();
     }
 
     /** Returns whether the record is new. Release 0.7 stored only origins, so a record with an id needs neither row. */
     boolean add(Connection connection, String group, ConsumedRecord record) throws SQLException {
         Origin origin = Origin.of(record);
-        Added added = insert(connection, group, keyOf(record), origin);
-        if (added == null) {
-            return false;
+        Found found = insert(connection, group, keyOf(record), origin);
+        if (found == Found.UNKNOWN) {
+            Savepoint before = connection.setSavepoint();
+            found = insert(connection, group, origin, origin);
+            connection.rollback(before);
+            connection.releaseSavepoint(before);
         }
-        Boolean hasOriginRow = added.hasOriginRow;
-        return !(hasOriginRow == null ? contains(connection, group, origin) : hasOriginRow);
+        return found == Found.NOTHING;
     }
 
-    boolean contains(Connection connection, String group, ConsumedRecord record) throws SQLException {
-        return contains(connection, group, keyOf(record));
-    }
-
-    private boolean contains(Connection connection, String group, Origin key) throws SQLException {
-        Added added = insert(connection, group, key, key);
-        if (added != null) {
-            try (PreparedStatement delete = Database.prepare(connection, remove, added.address)) {
-                delete.executeUpdate();
-            }
+    /** Returns whether the record has its row. If not, it rolls the transaction back, because it has inserted one. */
+    boolean confirm(Connection connection, String group, ConsumedRecord record) throws SQLException {
+        boolean isPresent = insert(connection, group, keyOf(record), Origin.of(record)) == Found.ROW;
+        if (!isPresent) {
+            connection.rollback();
         }
-        return added == null;
+        return isPresent;
     }
 
     /** The row of an id has the partition -1, and the id's halves as its offset and timestamp. */
@@ -86,7 +81,7 @@ final class InboxTable {
                 .orElse(origin);
     }
 
-    private @Nullable Added insert(Connection connection, String group, Origin key, Origin origin) throws SQLException {
+    private Found insert(Connection connection, String group, Origin key, Origin origin) throws SQLException {
         Object[] values = {
             group,
             key.topic(),
@@ -101,7 +96,10 @@ final class InboxTable {
         try (PreparedStatement statement = Database.prepare(connection, add, values)) {
             statement.setQueryTimeout(LOCK_WAIT_SECONDS);
             try (ResultSet row = statement.executeQuery()) {
-                return row.next() ? new Added(row.getString(1), row.getObject(2, Boolean.class)) : null;
+                if (!row.next() || row.getBoolean(1)) {
+                    return Found.ROW;
+                }
+                return row.wasNull() ? Found.UNKNOWN : Found.NOTHING;
             }
         }
     }

@@ -74,8 +74,9 @@ final class RelayDatabase {
             if (System.nanoTime() - send.atNs >= ageMinNs && unread.remove(other, send)) {
                 LOG.error(
                         "outbox rows were sent to a server that this instance's relay does not read: database={},"
-                                + " server={}, topic={}; they wait in its table tidemark_outbox. Unless the data source"
-                                + " is moving to that server, start an outbox for each database, on its own data source",
+                                + " server={}, topic={}; they wait there unless another outbox reads it. If the data"
+                                + " source is not moving to that server, start an outbox for each database, on its own"
+                                + " data source",
                         name,
                         send.address,
                         send.topic);

@@ -170,6 +170,8 @@ class InboxTest extends DatabaseCase {
     // Had each read the page that both write, PostgreSQL would abort one of them.
     @Test
     void shouldLetSerializableBatchesOverlap() throws SQLException {
+        // The planner would scan such a small table.
+        sql("ANALYZE tidemark_inbox");
         pool.setMaximumPoolSize(2);
         try (Connection first = pool.getConnection();
                 Connection second = pool.getConnection()) {
