@@ -2,7 +2,6 @@ package io.tidemark.spring;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.statemachine.StateMachine;
@@ -48,26 +47,30 @@ final class Codecs {
         this.loader = loader;
     }
 
-    /** Creates the beans that {@link #encode} may need, so that it never waits for Spring's lock. */
+    /** Creates the beans that {@link #topicFor} may need, so that it never waits for Spring's lock. */
     void preload() {
-        topics().forEach(topic -> topicCodecs.putIfAbsent(topic.name(), Optional.of(topic.codec())));
-        beans.getBeansOfType(ValueCodec.class, false, true);
+        for (Class<?> type : List.of(Topic.class, ValueCodec.class)) {
+            // Up to Spring 6.1, asking only for singletons would initialize every FactoryBean.
+            Stream.of(beans.getBeanNamesForType(type))
+                    .filter(beans::isSingleton)
+                    .forEach(beans::getBean);
+        }
         findJson();
         isPreloaded = true;
     }
 
-    /** Returns the record for a value, with the codec of its topic or else of its class. Thread-safe. */
+    /** Returns a topic with its own codec, or else with that of the value's class. Thread-safe. */
     @SuppressWarnings("unchecked") // A codec of another type fails to encode the value.
-    ProducerRecord encode(String topic, @Nullable String key, @Nullable Object value) {
+    Topic<Object> topicFor(String topic, @Nullable Object value) {
         Optional<ValueCodec<?>> ofTopic = topicCodecs.get(topic);
         if (ofTopic == null) {
-            ofTopic = Optional.ofNullable(isPreloaded ? null : ofTopic(topic));
+            ofTopic = Optional.ofNullable(ofTopic(topic));
             if (topicCodecs.size() < TOPICS_MAX) {
                 topicCodecs.put(topic, ofTopic);
             }
         }
         ValueCodec<?> codec = ofTopic.orElseGet(() -> ofClass(value == null ? byte[].class : value.getClass()));
-        return Topic.of(topic, (ValueCodec<Object>) codec).record(key, value);
+        return Topic.of(topic, (ValueCodec<Object>) codec);
     }
 
     /** Finding a codec can create beans, so it does not run under the map's lock. */
@@ -98,13 +101,17 @@ final class Codecs {
     /** Returns the codec of the {@link Topic} bean with this name, or null. */
     @Nullable
     ValueCodec<?> ofTopic(String name) {
-        Topic<?> topic =
-                topics().filter(each -> each.name().equals(name)).findFirst().orElse(null);
-        return topic == null ? null : topic.codec();
+        for (String bean : namesOf(ResolvableType.forClass(Topic.class))) {
+            if (beans.getBean(bean) instanceof Topic<?> topic && topic.name().equals(name)) {
+                return topic.codec();
+            }
+        }
+        return null;
     }
 
-    private Stream<Topic<?>> topics() {
-        return beans.<Topic<?>>getBeanProvider(ResolvableType.forClass(Topic.class)).stream();
+    /** A search creates each FactoryBean of an unknown type, under Spring's lock. A preload has done that already. */
+    private String[] namesOf(ResolvableType type) {
+        return BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, type, true, !isPreloaded);
     }
 
     /** Returns the codec for the values of a topic. Text and bytes are not JSON. */
@@ -145,11 +152,10 @@ final class Codecs {
     @SuppressWarnings("unchecked") // The bean has that type.
     private <T> @Nullable ValueCodec<T> bean(ResolvableType type) {
         ResolvableType wanted = ResolvableType.forClassWithGenerics(ValueCodec.class, type);
-        // A provider would create each FactoryBean of an unknown type.
-        String[] names = BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, wanted, true, !isPreloaded);
+        String[] names = namesOf(wanted);
         return switch (names.length) {
             case 0 -> null;
-            case 1 -> (ValueCodec<T>) beans.getBean(names[0]);
+            case 1 -> beans.getBean(names[0]) instanceof ValueCodec<?> codec ? (ValueCodec<T>) codec : null;
             default -> beans.<ValueCodec<T>>getBeanProvider(wanted).getIfAvailable();
         };
     }

@@ -2,6 +2,7 @@ package io.tidemark.spring;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -26,6 +27,8 @@ final class OutboxTransactions implements BeanPostProcessor, PriorityOrdered {
     /** Spring creates the post-processors on the thread that starts the context. */
     private final Thread contextThread = Thread.currentThread();
 
+    private volatile Consumer<DataSource> beforeBegin = source -> {};
+
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof ConfigurableTransactionManager manager) {
@@ -48,6 +51,11 @@ final class OutboxTransactions implements BeanPostProcessor, PriorityOrdered {
         }
     }
 
+    /** Sets what runs before each writable transaction takes its connection. */
+    void beforeBegin(Consumer<DataSource> action) {
+        beforeBegin = action;
+    }
+
     boolean isContextThread() {
         return Thread.currentThread().equals(contextThread);
     }
@@ -61,6 +69,13 @@ final class OutboxTransactions implements BeanPostProcessor, PriorityOrdered {
 
     /** Records the transactions of one manager. */
     private record BeginListener(OutboxTransactions owner, DataSource source) implements TransactionExecutionListener {
+        @Override
+        public void beforeBegin(TransactionExecution transaction) {
+            if (!transaction.isReadOnly()) {
+                owner.beforeBegin.accept(source);
+            }
+        }
+
         @Override
         public void afterBegin(TransactionExecution begun, @Nullable Throwable failure) {
             Object holder = TransactionSynchronizationManager.getResource(source);

@@ -36,9 +36,7 @@ public final class TidemarkOutbox implements AutoCloseable {
 
     /** Like {@link #send(ProducerRecord)}, with the codec of {@link TidemarkTemplate#send(String, String, Object)}. */
     public void send(String topic, @Nullable String key, @Nullable Object value) {
-        // First, because a codec may need a bean that only the start creates.
-        Started parts = managed.started();
-        send(parts, codecs.encode(topic, key, value));
+        send(managed.withBeans(() -> codecs.topicFor(topic, value)), key, value);
     }
 
     /** Like {@link #send(ProducerRecord)}, for {@link Topic#record}. */
@@ -53,10 +51,7 @@ public final class TidemarkOutbox implements AutoCloseable {
      * @throws org.springframework.dao.DataAccessException if the insert fails
      */
     public void send(ProducerRecord record) {
-        send(managed.started(), record);
-    }
-
-    private void send(Started parts, ProducerRecord record) {
+        Started parts = managed.started();
         OutboxTransactions.OpenTransaction transaction = transactions.current(parts.source());
         if (transaction == null) {
             throw new IllegalStateException("cannot send through the outbox outside a writable transaction of its"

@@ -63,7 +63,7 @@ public final class TidemarkTemplate implements AutoCloseable {
      * @return as {@link Producer#send(Topic, String, Object)}
      */
     public CompletableFuture<RecordPosition> send(String topic, @Nullable String key, @Nullable Object value) {
-        return send(codecs.encode(topic, key, value));
+        return send(codecs.topicFor(topic, value), key, value);
     }
 
     /** Like {@link Producer#send(Topic, String, Object)}. */

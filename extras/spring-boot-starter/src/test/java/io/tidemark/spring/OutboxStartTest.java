@@ -5,6 +5,7 @@ import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -13,6 +14,7 @@ import io.tidemark.client.ValueCodec;
 import jakarta.servlet.Filter;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
@@ -28,6 +30,7 @@ import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -44,8 +47,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -185,11 +190,12 @@ class OutboxStartTest extends DatabaseCase {
         }
     }
 
-    /** Spring does not know that this bean initializes the database. */
+    /** Spring does not know that this bean initializes the database. Like Flyway, it wants to be the first. */
     @Lazy(false)
     static class OwnSchema {
         OwnSchema(Environment environment) {
-            sql.execute("CREATE SCHEMA " + environment.getProperty("schema"));
+            assertEquals(List.of(), sql.queryForList("SELECT 1 FROM pg_class WHERE relname = 'tidemark_outbox'"));
+            sql.execute("CREATE SCHEMA IF NOT EXISTS " + environment.getProperty("schema"));
         }
     }
 
@@ -202,20 +208,87 @@ class OutboxStartTest extends DatabaseCase {
     }
 
     private static ConfigurableApplicationContext runIn(String schema, Class<?>... beans) {
-        return run(List.of(beans), NAME, "--schema=" + schema, "--url=" + url + "&currentSchema=" + schema);
+        return run(
+                List.of(beans),
+                NAME,
+                "--connections=1",
+                "--schema=" + schema,
+                "--url=" + url + "&currentSchema=" + schema);
     }
 
     @Test
     void shouldStartAfterABeanThatCreatesTheSchema() {
-        try (var quiet = runIn("quiet", OwnSchema.class)) {
+        try (var quiet = runIn("public", OwnSchema.class)) {
             await(
                     "the relay",
                     () -> quiet.getBean(TidemarkOutbox.class).status().isRelay());
         }
+        dropTables();
         try (var sending = runIn("sending", OwnSchema.class, LaterWarmUp.class, Encoding.class, Mails.class)) {
             awaitWarmUp(sending);
         }
+        sql.execute("DROP SCHEMA sending CASCADE");
         assertFails("cannot create a table", Mails.class, NAME, "--url=" + url + "&currentSchema=never");
+    }
+
+    /** The first transaction is that of a tenant, whose connections have another search path. */
+    @Lazy(false)
+    static class Tenant {
+        private static final ThreadLocal<String> CURRENT = new InheritableThreadLocal<>();
+
+        Tenant(@Qualifier(MANAGER) PlatformTransactionManager manager, TidemarkOutbox outbox) {
+            CURRENT.set("tenant");
+            new TransactionTemplate(manager).executeWithoutResult(status -> {});
+            CURRENT.remove();
+        }
+
+        @Bean(MANAGER)
+        static JdbcTransactionManager manager() {
+            AbstractRoutingDataSource router = new AbstractRoutingDataSource() {
+                @Override
+                protected Object determineCurrentLookupKey() {
+                    return CURRENT.get();
+                }
+            };
+            router.setTargetDataSources(Map.of("tenant", new DriverManagerDataSource(url + "&currentSchema=tenant")));
+            router.setDefaultTargetDataSource(new DriverManagerDataSource(url));
+            router.afterPropertiesSet();
+            return new JdbcTransactionManager(router);
+        }
+    }
+
+    @Test
+    void shouldCreateTheTablesInTheDefaultDatabaseDuringATenantsTransaction() {
+        sql.execute("CREATE SCHEMA tenant");
+        run(List.of(Tenant.class), NAME, "--spring.profiles.active=child").close();
+        String find = "SELECT relnamespace::regnamespace::text FROM pg_class WHERE relname = 'tidemark_outbox'";
+        assertEquals(List.of("public"), sql.queryForList(find, String.class));
+    }
+
+    @Lazy(false)
+    static class LateTopic {
+        LateTopic(ConfigurableListableBeanFactory beans) {
+            beans.registerSingleton("late", Topic.of("mail", ValueCodec.of(value -> new byte[] {'!'}, bytes -> "!")));
+        }
+    }
+
+    @Test
+    void shouldUseATopicThatABeanRegisters() {
+        try (var context = run(List.of(LateTopic.class, Mails.class), NAME)) {
+            TidemarkOutbox outbox = context.getBean(TidemarkOutbox.class);
+            send(outbox, context.getBean(MANAGER, PlatformTransactionManager.class), "text");
+            await("the mail", () -> context.getBean(Mails.class).seen.contains("!"));
+        }
+    }
+
+    /** The send needs this topic, which needs the bean that waits for the send. */
+    static class Cyclic {
+        Cyclic(WarmUp used) {}
+
+        @Bean
+        Topic<String> notes() {
+            return Topic.of("notes", ValueCodec.utf8());
+        }
     }
 
     /** A post-processor, and so created before the start of the outbox. */
@@ -240,14 +313,23 @@ class OutboxStartTest extends DatabaseCase {
     }
 
     @Test
-    void shouldLetAnEarlierBeanSendOnItsOwnThreadAndAdviseItsWorkers() {
+    void shouldLetAnEarlierBeanSendOnItsOwnThreadOrAfterTheAdvice() {
         try (var context = run(List.of(Early.class, Mails.class), NAME)) {
             await("the mail", () -> context.getBean(Mails.class).seen.contains("early"));
         }
-        assertFails("@DependsOn(\"" + TidemarkOutbox.START_BEAN, Early.class, NAME, "--workers");
         try (var context = run(List.of(Advised.class, Encoding.class, Mails.class), NAME, "--workers")) {
             awaitWarmUp(context);
         }
+    }
+
+    // Each case takes the 10 s of the wait.
+    @Test
+    @Tag("long")
+    void shouldFailInsteadOfHangingIfAWorkerNeedsABeanThatWaitsForIt() {
+        Throwable failure = assertThrows(RuntimeException.class, () -> run(List.of(Cyclic.class, WarmUp.class), NAME));
+        assertTrue(
+                NestedExceptionUtils.getMostSpecificCause(failure).getMessage().contains("static"));
+        assertFails("@DependsOn(\"" + TidemarkOutbox.START_BEAN, Early.class, NAME, "--workers");
     }
 
     // Each call of the replacement would fail.

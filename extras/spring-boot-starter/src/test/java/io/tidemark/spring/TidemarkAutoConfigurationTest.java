@@ -109,7 +109,7 @@ final class TidemarkAutoConfigurationTest {
                 new DefaultListableBeanFactory(), new FilteredClassLoader("com.fasterxml.jackson", "tools.jackson"));
 
         var analysis = new StartFailureAnalyzer()
-                .analyze(assertThrows(InvalidPropertiesException.class, () -> codecs.encode("a", null, List.of())));
+                .analyze(assertThrows(InvalidPropertiesException.class, () -> codecs.topicFor("a", List.of())));
 
         assertTrue(analysis.getDescription().contains("add Jackson"), analysis::getDescription);
         assertTrue(analysis.getAction().contains("dependency"), analysis::getAction);
