@@ -31,7 +31,8 @@ final class InboxTable {
                 WHEN partition >= 0 THEN false
                 WHEN current_setting('transaction_isolation') <> 'serializable' THEN EXISTS (
                     SELECT FROM tidemark_inbox WHERE (group_id, topic, partition, record_offset, timestamp_ms)
-                        = (added.group_id, added.topic, ?::integer, ?::bigint, ?::bigint)) END""".formatted(Database.DURABLE);
+                        = (added.group_id, added.topic, ?::integer, ?::bigint, ?::bigint))
+                END""".formatted(Database.DURABLE);
 
     /** What an insert has found. */
     private enum Found {

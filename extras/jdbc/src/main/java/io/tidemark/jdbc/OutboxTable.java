@@ -106,7 +106,8 @@ final class OutboxTable {
                 SELECT id, nonce, created_at, name, topic, partition, timestamp_ms, key, value, overlay(
                     set_byte(headers, 23, length(tag)) PLACING tag FROM 25 FOR get_byte(headers, 23))
                 FROM old, convert_to(?::text, 'UTF8') tag)
-            SELECT DISTINCT (SELECT max(id) FROM page), :tag FROM (SELECT) one LEFT JOIN old r ON true""".replace(":bytes", BYTES).replace(":tag", Destination.TAG);
+            SELECT DISTINCT (SELECT max(id) FROM page), :tag FROM (SELECT) one LEFT JOIN old r ON true
+            """.replace(":bytes", BYTES).replace(":tag", Destination.TAG);
 
     /**
      * The outbox's row in {@code tidemark_outbox_group}.

@@ -87,8 +87,8 @@ final class ManagedOutbox {
         });
         // A manager of a parent context was not post-processed.
         beans.getBeanProvider(ConfigurableTransactionManager.class).forEach(transactions::watch);
-        codecs.preload();
         var unused = traces.registry().get();
+        codecs.preload();
         hasBeans = true;
     }
 
