@@ -1,6 +1,7 @@
 package io.tidemark.log;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -128,6 +129,29 @@ class FileOwnerTest {
         Shell.run(root, "mkdir -m 1777 tmp; cp -a data/meta.properties tmp");
         Log.backup(data, root.resolve("tmp/backup"));
         assertEquals(0, Files.getAttribute(root.resolve("tmp/backup/meta.properties"), "unix:uid"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {".lock", "tidemark.properties"})
+    void shouldIgnoreAnotherProgramsFileAboveTheLog(String name) throws Exception {
+        Shell.run(root, "mkdir app; touch app/" + name);
+        giveToService("app/" + name);
+        final Path backup = root.resolve("app/backup");
+        Log.backup(data, backup);
+        for (final String file : List.of("", ".lock", "meta.properties", "log-0")) {
+            assertEquals(accessOf(data.resolve(file)), accessOf(backup.resolve(file)), file);
+        }
+    }
+
+    @Test
+    void shouldNotWriteToASegmentThatIsALink() throws Exception {
+        giveToService("data");
+        Shell.run(root, "last=$(ls data/log-0/*.log | tail -n 1); mv $last other; ln -s $PWD/other $last");
+        final byte[] before = Files.readAllBytes(root.resolve("other"));
+
+        final String error = assertThrows(StorageException.class, this::append).getMessage();
+        assertTrue(error.contains("symbolic link in another user's log"), error);
+        assertArrayEquals(before, Files.readAllBytes(root.resolve("other")));
     }
 
     @ParameterizedTest

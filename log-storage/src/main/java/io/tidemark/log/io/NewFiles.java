@@ -23,15 +23,20 @@ import org.jspecify.annotations.Nullable;
  * that is not root makes no further system call. Thread-safe.
  */
 final class NewFiles {
-    /** The files whose access is copied, in the order of preference. Salvage replaces the first three if corrupt. */
-    private static final List<String> MODELS =
+    /** The files whose access is copied, in the order of preference. Salvage replaces them if they are corrupt. */
+    private static final List<String> MODELS = List.of("partition.metadata", "meta.properties");
+
+    /** Other programs use the further names too, so they count only in the directory that this process has locked. */
+    private static final List<String> LOCKED_MODELS =
             List.of("partition.metadata", "meta.properties", "tidemark.properties", ".lock");
+
     /** How many directories are searched for one, from that of the new file upwards. */
     private static final int LEVELS = 3;
 
     private static final int READ = 0b100_100_100;
     private static final int WRITE = 0b010_010_010;
     private static final int OWNER_READ_WRITE = 0b110_000_000;
+    private static final int GROUP_WRITE = 0b000_010_000;
     private static final int OTHERS = 0b111;
     private static final int STICKY = 1 << 9;
     private static final int SET_GROUP = 1 << 10;
@@ -50,7 +55,10 @@ final class NewFiles {
     private final boolean isRoot = "root".equals(System.getProperty("user.name"));
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    /** Opens a file with options that may create it. */
+    /** The data directory or archive that was locked last. A search for a model ends there. */
+    private volatile @Nullable Path locked;
+
+    /** Opens a file for writing, with options that may create it. */
     FileChannel open(Path file, Set<StandardOpenOption> options) throws IOException {
         final Access model = modelFor(file);
         if (model == null) {
@@ -71,12 +79,16 @@ final class NewFiles {
 
     /** Runs before the lock is taken, because setting the mode closes a descriptor, which would release that lock. */
     void createLock(Path file) throws IOException {
+        locked = file.toAbsolutePath().normalize().getParent();
         Access model = modelFor(file);
         final Path directory = file.toAbsolutePath().resolveSibling(".");
         if (model == null && isTool && isRoot && hasModes(file)) {
             // An empty directory into which root restores a log. The lock file is then the model for the others.
             final Access own = Access.of(directory);
-            model = own.uid == 0 ? null : new Access(own.uid, own.gid, own.mode & READ);
+            // Kubernetes gives a volume to root, and lets the service write through its group.
+            final boolean isForGroup = (own.mode & SET_GROUP) != 0 && (own.mode & GROUP_WRITE) != 0;
+            final int mode = (own.mode & READ) | (isForGroup ? GROUP_WRITE : 0);
+            model = own.uid == 0 && !isForGroup ? null : new Access(own.uid, own.gid, mode);
         }
         if (model != null) {
             try {
@@ -115,8 +127,9 @@ final class NewFiles {
             return null;
         }
         Path directory = path.toAbsolutePath().normalize().getParent();
-        for (int level = 0; level < LEVELS && directory != null; level++, directory = directory.getParent()) {
-            for (final String name : MODELS) {
+        for (int level = 0; level < LEVELS && directory != null; level++) {
+            final boolean isLocked = directory.equals(locked);
+            for (final String name : isLocked ? LOCKED_MODELS : MODELS) {
                 final Path model = directory.resolve(name);
                 try {
                     if (model.toFile().exists() && Files.isRegularFile(model, NOFOLLOW_LINKS)) {
@@ -130,6 +143,7 @@ final class NewFiles {
                     // The next one serves as well.
                 }
             }
+            directory = isLocked ? null : directory.getParent();
         }
         return null;
     }

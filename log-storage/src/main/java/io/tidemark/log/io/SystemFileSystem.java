@@ -61,9 +61,8 @@ public final class SystemFileSystem implements FileSystem {
             case CREATE_NEW -> Set.of(READ, WRITE, CREATE_NEW);
         };
         try {
-            final boolean creates = mode == OpenMode.CREATE || mode == OpenMode.CREATE_NEW;
-            final FileChannel channel =
-                    OsErrors.open(path, () -> creates ? newFiles.open(path, options) : FileChannel.open(path, options));
+            final FileChannel channel = OsErrors.open(
+                    path, () -> mode == OpenMode.READ ? FileChannel.open(path, options) : newFiles.open(path, options));
             return isWindows() ? new WindowsHandle(path, mode, channel) : new ChannelHandle(path, mode, channel);
         } catch (final IOException e) {
             throw OsErrors.ofCreate(path, e);
