@@ -17,6 +17,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.DirectoryObjectStore;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.thread.Mutex;
 import io.tidemark.testing.TestDeadline;
 import io.tidemark.testing.VirtualThreads;
 import io.tidemark.testing.VirtualThreads.Call;
@@ -35,6 +36,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -175,6 +177,27 @@ class LogVirtualThreadsTest {
             await(append);
             waiters.forEach(VirtualThreads::await);
             run(store::close);
+        }
+
+        // Up to JDK 23, the second waiter keeps the only carrier, so the first cannot run when the release wakes it.
+        @SuppressWarnings("try") // A Mutex is only entered and left.
+        static void shouldLetAWaiterInAMonitorTakeAFreeLock(Path directory) {
+            final Mutex lock = new Mutex();
+            final AtomicReference<Thread> second = new AtomicReference<>();
+            final List<Future<?>> waiters = new ArrayList<>();
+            try (Mutex unused = lock.enter()) {
+                waiters.add(start(() -> lock.enter().close()));
+                waiters.add(VirtualThreads.executor().submit(() -> {
+                    synchronized (second) {
+                        second.set(Thread.currentThread());
+                        lock.enter().close();
+                    }
+                }));
+                TestDeadline.await(
+                        "the second waiter",
+                        () -> second.get() != null && LockSupport.getBlocker(second.get()) != null);
+            }
+            waiters.forEach(VirtualThreads::await);
         }
 
         static void shouldWakeIdleTailsThatAreNotInterrupted(Path directory) {
