@@ -305,7 +305,7 @@ final class TidemarkListenerAutoConfigurationTest {
             with(OrderEvents.class, Events.class, Cancellations.class).run(context -> {
                 TidemarkTemplate template = context.getBean(TidemarkTemplate.class);
                 Stream.of(new Placed("a", 1), new Cancelled("a"), new Placed("b", 2))
-                        .forEach(event -> template.send("orders", null, event));
+                        .forEach(event -> template.send("orders", null, event).join());
                 await(
                         "the events",
                         () -> context.getBean(OrderEvents.class).open.equals(Map.of("b", 2)));
