@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates files and directories with the owner, group and mode of the log that they belong to, so that its service can
  * still use them. That applies to the command line's tools, and to any process of root in another user's log. A service
- * that is not root makes no further system call. Thread-safe.
+ * in its own directory makes no further system call. Thread-safe.
  */
 final class NewFiles {
     /** The files whose access is copied, in the order of preference. Salvage replaces them if they are corrupt. */
@@ -58,6 +58,9 @@ final class NewFiles {
     /** The data directory or archive that was locked last. A search for a model ends there. */
     private volatile @Nullable Path locked;
 
+    /** That directory if it belongs to a service that runs as root, whose rolls then search for no model. */
+    private volatile @Nullable Path rootsOwn;
+
     /** Opens a file for writing, with options that may create it. */
     FileChannel open(Path file, Set<StandardOpenOption> options) throws IOException {
         final Access model = modelFor(file);
@@ -80,7 +83,9 @@ final class NewFiles {
     /** Runs before the lock is taken, because setting the mode closes a descriptor, which would release that lock. */
     void createLock(Path file) throws IOException {
         locked = file.toAbsolutePath().normalize().getParent();
+        rootsOwn = null;
         Access model = modelFor(file);
+        rootsOwn = model == null && !isTool ? file.getParent() : null;
         final Path directory = file.toAbsolutePath().resolveSibling(".");
         if (model == null && isTool && isRoot && hasModes(file)) {
             // An empty directory into which root restores a log. The lock file is then the model for the others.
@@ -123,7 +128,8 @@ final class NewFiles {
 
     /** Returns null if the file is in no log, or if this process creates files as they are. */
     private @Nullable Access modelFor(Path path) {
-        if (!(isTool || isRoot) || !hasModes(path)) {
+        final Path own = rootsOwn;
+        if (!(isTool || isRoot) || (own != null && path.startsWith(own)) || !hasModes(path)) {
             return null;
         }
         Path directory = path.toAbsolutePath().normalize().getParent();
