@@ -24,7 +24,7 @@ final class RelayDatabase {
     /** SQL for the server's address, which is empty on a Unix socket. */
     static final String ADDRESS = "concat_ws(':', host(inet_server_addr()), inet_server_port())";
 
-    private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
+    private static final Logger LOG = LoggerFactory.getLogger(RelayDatabase.class);
     private static final int SERVERS_MAX = 1000;
 
     /** The first send to a server that the relay has not read since. */

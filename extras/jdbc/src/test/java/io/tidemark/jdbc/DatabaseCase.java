@@ -107,7 +107,7 @@ abstract class DatabaseCase {
                 lines.add(event.getFormattedMessage());
             }
         };
-        Logger logger = (Logger) LoggerFactory.getLogger(Outbox.class);
+        Logger logger = (Logger) LoggerFactory.getLogger(Outbox.class.getPackageName());
         logger.setLevel(Level.WARN);
         appender.start();
         logger.addAppender(appender);
