@@ -1,12 +1,12 @@
 package io.tidemark.tools.system;
 
 import io.tidemark.coordination.spi.DurableFiles;
-import io.tidemark.log.thread.Runner;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -49,7 +49,7 @@ public final class Machine {
 
     /** Parks the calling thread. May return early. */
     public static void park(long durationNs) {
-        Runner.pause(durationNs);
+        LockSupport.parkNanos(durationNs);
     }
 
     /**
