@@ -8,6 +8,7 @@ import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicDefaults;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.image.GrowthScope;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicKey;
 import io.tidemark.image.TopicState;
@@ -18,10 +19,12 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.GroupsTopic;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
@@ -120,7 +123,6 @@ public final class ConfigCatalog {
         broker("broker.rack", TopicKey.Type.STRING, config.rack());
         broker("replica.selector.class", TopicKey.Type.STRING, config.replicaSelectorClass());
         broker("num.partitions", TopicKey.Type.INT, config.defaultPartitions());
-        broker("default.replication.factor", TopicKey.Type.INT, config.defaultReplicationFactor());
         broker("auto.create.topics.enable", TopicKey.Type.BOOLEAN, config.autoCreateTopics());
         broker("delete.topic.enable", TopicKey.Type.BOOLEAN, config.deleteTopicEnable());
         broker(
@@ -173,9 +175,13 @@ public final class ConfigCatalog {
     }
 
     private Entry broker(String name, TopicKey.Type type, Object value) {
-        Entry entry = new Entry(name, type, value.toString(), BROKER_SOURCE, true);
+        Entry entry = brokerEntry(name, type, value);
         brokerEntries.put(name, entry);
         return entry;
+    }
+
+    private static Entry brokerEntry(String name, TopicKey.Type type, Object value) {
+        return new Entry(name, type, value.toString(), BROKER_SOURCE, true);
     }
 
     private static long limit(long value) {
@@ -204,8 +210,22 @@ public final class ConfigCatalog {
         return defaults;
     }
 
-    Collection<Entry> ofBroker() {
-        return brokerEntries.values();
+    /**
+     * Health checks, such as Micronaut's, require as many live brokers as {@code min.insync.replicas}. That value is
+     * therefore capped by the cluster's size, as a topic's is by its replicas. A broker that is down counts while it
+     * has replicas, so a single broker reports 1, and the last of three reports 2.
+     */
+    Collection<Entry> ofBroker(ClusterImage image, int runningBrokers) {
+        int factor = defaults.replicationFactor() > 0
+                ? defaults.replicationFactor()
+                : Math.max(1, Math.min(runningBrokers, GrowthScope.REPLICAS));
+        Set<Integer> members = new HashSet<>(image.brokers().keySet());
+        image.forEachPartition((id, known) -> members.addAll(known.state().assignment()));
+        int minIsr = Math.min(defaults.minIsr(), Math.max(factor, members.size()));
+        Map<String, Entry> entries = new TreeMap<>(brokerEntries);
+        Map.of("default.replication.factor", factor, TopicConfig.MIN_INSYNC_REPLICAS, minIsr)
+                .forEach((name, value) -> entries.put(name, brokerEntry(name, TopicKey.Type.INT, value)));
+        return entries.values();
     }
 
     /** Returns the broker's default for a topic setting. */

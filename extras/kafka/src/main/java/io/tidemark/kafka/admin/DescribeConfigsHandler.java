@@ -94,7 +94,9 @@ public final class DescribeConfigsHandler implements ApiHandler<DescribeConfigsR
                     "a broker describes only itself: brokerId="
                             + broker.config().brokerId() + ", requested=" + LogText.escape(name));
         }
-        return Stream.concat(configs.ofBroker().stream(), rates(throttle, DYNAMIC_BROKER_SOURCE))
+        Collection<ConfigCatalog.Entry> own =
+                configs.ofBroker(broker.image(), admin.runningBrokers().size());
+        return Stream.concat(own.stream(), rates(throttle, DYNAMIC_BROKER_SOURCE))
                 .toList();
     }
 
