@@ -36,7 +36,9 @@ import org.jspecify.annotations.Nullable;
  * nothing in between. A wait ends up to a quarter early, so that the lane wakes once for many of them.
  *
  * <p>A follower serves the reads that allow it, while {@link FollowerReads} permits. It replies NOT_LEADER to any
- * offset or epoch that it cannot serve, so that only a leader ends a consumer's position.
+ * offset or epoch that it cannot serve, so that only a leader ends a consumer's position. A leader that {@link
+ * PartitionLeader#mayBeStale may be stale} does so only for an offset below its log start. It replies
+ * NOT_ENOUGH_REPLICAS, which clients retry, to a position that its log does not reach.
  */
 public final class ConsumeService {
     public static final int WAIT_MAX_MS = 60_000;
@@ -335,11 +337,24 @@ public final class ConsumeService {
             replyEmpty(consume, requester, partition, code);
             return true;
         }
-        if (findDivergence(consume, partition) != null) {
+        boolean diverges = findDivergence(consume, partition) != null;
+        if ((diverges || consume.fetchOffset > partition.log.logEndOffset()) && leader.mayBeStale()) {
+            replyEmpty(consume, requester, partition, ErrorCode.NOT_ENOUGH_REPLICAS, staleText(consume, leader));
+            return true;
+        }
+        if (diverges) {
             replyEmpty(consume, requester, partition, ErrorCode.RECORDS_LOST);
             return true;
         }
         return tryReplyBelow(leader.highWatermark(), consume, requester, partition, expired);
+    }
+
+    private static String staleText(ParkedConsume consume, PartitionLeader leader) {
+        return "the leader lacks the records before the position, and fewer replicas than min ISR confirm its log:"
+                + " position=" + consume.fetchOffset + ", leader="
+                + leader.state().leader().broker() + ", minIsr="
+                + leader.state().effectiveMinIsr()
+                + "; start the missing brokers, or lower the topic's min ISR if they are lost";
     }
 
     private boolean tryReplyAsFollower(

@@ -32,6 +32,8 @@ public final class ServedPartition {
     private @Nullable FollowedPartition followed;
     private int leaderEpoch = -1;
 
+    private boolean hasReplicated;
+
     /** Replaced by a truncation, which invalidates what is known of the log's transactions. */
     private Object history = new Object();
 
@@ -81,6 +83,16 @@ public final class ServedPartition {
     /** Lets consumers read from this broker as a follower, until the next change of role. */
     public void follow(FollowedPartition source) {
         followed = source;
+    }
+
+    /** Notes that a fetch between this replica and another one has succeeded, in either role. */
+    public void onReplicated() {
+        hasReplicated = true;
+    }
+
+    /** Returns false if the replica has been alone since its log was opened. */
+    public boolean hasReplicated() {
+        return hasReplicated;
     }
 
     /** Returns null unless this broker is a follower. */

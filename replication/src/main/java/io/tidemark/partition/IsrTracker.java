@@ -104,6 +104,16 @@ final class IsrTracker {
         return acknowledged;
     }
 
+    /** Returns how many members of the stored ISR have fetched in this epoch, counting the leader. */
+    int confirmedMembers() {
+        int count = 1;
+        for (ReplicaProgress other : others) {
+            long entry = stored.isrIncarnation(other.broker());
+            count += entry >= 0 && entry == other.incarnation() ? 1 : 0;
+        }
+        return count;
+    }
+
     /** Applies a stored state of this epoch. Returns false if it is not newer. */
     boolean onStateChanged(PartitionState state, long nowNs) {
         if (state.partitionEpoch() <= stored.partitionEpoch()) {

@@ -363,6 +363,16 @@ public final class PartitionLeader {
         return highWatermark.isVisible() ? highWatermark.value() : NO_OFFSET;
     }
 
+    /**
+     * Returns whether the log may lack committed records, as far as this leader can tell (R17a). A restored
+     * coordination store can elect a broker that has 100 of 110 records. If that broker rejected offset 110, its
+     * readers would go back and handle records twice. The size of the ISR alone does not rule this out, because a
+     * restored ISR lists absent brokers until it shrinks.
+     */
+    public boolean mayBeStale() {
+        return tracker().confirmedMembers() < state().effectiveMinIsr();
+    }
+
     /** Proposes before advancing, so that a joining replica already limits the high watermark. */
     private void decide(IsrTracker tracker, long nowNs) {
         PartitionState proposal = out.isIsrFrozen()

@@ -22,6 +22,8 @@ public enum ConnectionProblem {
             "closed a connection after an unsupported Kafka request; see docs/guide/kafka-clients.md"),
     AUTO_CREATION_FAILED("cannot create a topic that a Kafka client uses"),
     NO_KAFKA_PORT("Kafka clients cannot reach a partition leader; set kafka.port on every broker"),
+    READER_AWAITS_MIN_ISR("a Kafka consumer waits, because a leader with fewer replicas than min ISR cannot confirm its"
+            + " position; start the missing brokers, or lower the topic's min ISR if they are lost"),
     REQUEST_FAILED("closed a connection after an unexpected error"),
     MEMORY_EXCEEDED("closed the connection with the largest pending replies; consider raising memory.bytes"),
     OUT_OF_MEMORY("closed a connection after a failed allocation; lower memory.bytes, or give the JVM more memory"),

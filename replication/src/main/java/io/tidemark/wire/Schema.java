@@ -18,6 +18,9 @@ public final class Schema {
     /** As {@code findTimestamp}, asks for the first committed record with the largest timestamp. Since version 2. */
     public static final long FIND_MAX_TIMESTAMP = -3;
 
+    /** As an in-process {@code findTimestamp}, says that the end of {@code findEpoch} can move a consumer back. */
+    public static final long CHECK_POSITION = -4;
+
     /** As an in-process consume request's {@code maxBytes}, asks for the usual reply without its batches. */
     public static final int NO_RECORDS = -1;
 

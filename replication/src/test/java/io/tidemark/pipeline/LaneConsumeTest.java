@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.Log;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.ErrorCode;
 import java.util.HashMap;
 import java.util.List;
@@ -232,6 +233,35 @@ class LaneConsumeTest extends LaneFixture {
         long after = next.offsets(pid);
         cluster.run();
         assertEquals(2, next.reply(after).next());
+    }
+
+    // R17a: the ISR lists three brokers, as a restored one does, but no follower has fetched from this leader.
+    @Test
+    void shouldEndNoPositionUntilMinIsrReplicasConfirmTheLog() {
+        client.produce(pid, 0, ALL, "a");
+        client.produce(pid, 0, ALL, "b");
+        cluster.run();
+        cluster.node(1).log(pid).deleteRecordsBefore(1);
+        PartitionState restored = cluster.electing(pid, 1, 1, 2, 3);
+        cluster.node(1).apply(pid, restored);
+        cluster.run();
+
+        assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, consume(client, 3).code());
+        assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, consumeAfterEpoch0(3));
+        assertEquals(ErrorCode.NONE, consumeAfterEpoch0(2));
+        assertEquals(List.of("b"), consume(client, 1).values());
+        assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, consume(client, 0).code());
+
+        cluster.node(2).apply(pid, restored);
+        cluster.advanceMs(100);
+        assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, consume(client, 3).code());
+        assertEquals(ErrorCode.RECORDS_LOST, consumeAfterEpoch0(3));
+    }
+
+    private ErrorCode consumeAfterEpoch0(long offset) {
+        long id = client.consume(pid, offset, 0, 0);
+        cluster.run();
+        return client.reply(id).code();
     }
 
     // A follower rejects both reads and offsets requests.

@@ -30,19 +30,27 @@ final class KafkaFixture implements AutoCloseable {
     /** The longest wait that a broker grants to a fetch. */
     static final Duration WAIT = Duration.ofSeconds(60);
 
-    private final LocalStore store = LocalStore.create();
     private final List<Coordination> coordinations = new ArrayList<>();
     private final List<Broker> brokers = new ArrayList<>();
     private final List<Integer> ports = new ArrayList<>();
     private final List<Socket> reservations = new ArrayList<>();
+    private LocalStore store;
     private Client client;
+
+    private KafkaFixture(LocalStore store) {
+        this.store = store;
+    }
 
     static KafkaFixture start(Path root, int count) {
         return start(root, count, config -> {});
     }
 
     static KafkaFixture start(Path root, int count, Consumer<BrokerConfig.Builder> settings) {
-        KafkaFixture fixture = new KafkaFixture();
+        return start(root, count, settings, LocalStore.create());
+    }
+
+    static KafkaFixture start(Path root, int count, Consumer<BrokerConfig.Builder> settings, LocalStore store) {
+        KafkaFixture fixture = new KafkaFixture(store);
         try {
             for (int i = 0; i < count; i++) {
                 fixture.add(root, settings);
@@ -108,9 +116,20 @@ final class KafkaFixture implements AutoCloseable {
         }
     }
 
+    /** Gives the brokers that start from now on another store. */
+    void replaceStore(LocalStore next) {
+        coordinations.forEach(Coordination::close);
+        store.close();
+        store = next;
+    }
+
+    void disconnect(int id) {
+        store.faults().disconnect(coordinations.get(id - 1));
+    }
+
     /** Cuts brokers off from the coordination store, and waits until their sessions have expired. */
     void fence(int... ids) {
-        IntStream.of(ids).forEach(id -> store.faults().disconnect(coordinations.get(id - 1)));
+        IntStream.of(ids).forEach(this::disconnect);
         await(
                 "fencing",
                 () -> IntStream.of(ids).noneMatch(id -> broker(id).state().isRunning()));

@@ -3,6 +3,7 @@ package io.tidemark.pipeline.progress;
 import io.tidemark.fetch.LoadScheduler;
 import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
+import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.connection.InboundConnection;
 import io.tidemark.pipeline.event.OffsetsRequest;
@@ -35,19 +36,42 @@ public final class OffsetLookup {
     }
 
     /** Sets the event's result or error, or parks its request. */
-    void find(ReplicationEvent event, LanePartition partition, PartitionState state) {
+    void find(ReplicationEvent event, LanePartition partition, PartitionLeader leader) {
         Log log = partition.log;
         long findTimestamp = event.offsets.findTimestamp();
         int findEpoch = event.offsets.findEpoch();
         if (findTimestamp >= 0 && findEpoch >= 0) {
             event.fail(ErrorCode.INVALID_REQUEST, null);
+        } else if (findEpoch >= 0 && findTimestamp == Schema.CHECK_POSITION && leader.mayBeStale()) {
+            checkPositionIfStale(event, partition, leader.state());
         } else if (findEpoch >= 0) {
             EpochEnd end = log.endOffsetForEpoch(findEpoch);
             event.offsetsResult.lookedUp(new Found(end.endOffset(), -1, end.epoch()));
         } else if (findTimestamp == Schema.FIND_REPLICA_LAG) {
-            event.offsetsResult.lookedUp(new Found(replicaLag(partition, state), -1, -1));
+            event.offsetsResult.lookedUp(new Found(replicaLag(partition, leader.state()), -1, -1));
         } else if (findTimestamp >= 0 || findTimestamp == Schema.FIND_MAX_TIMESTAMP) {
             findByTime(event, partition);
+        }
+    }
+
+    /**
+     * Answers a Kafka consumer, which moves back if the epoch ends below its position (R17a). The request does not have
+     * that position, and the consumer reads nothing until it has an answer. A retry would therefore stop all such
+     * consumers whenever a partition falls below min ISR. So a leader that has only lost its followers, and knows of no
+     * loss after the epoch, reports that the epoch has no end. The consumer's reads then wait if they are beyond the
+     * log.
+     *
+     * <p>Any other leader asks for a retry, because the consumer asks only once in a leader epoch, and would miss a
+     * real loss.
+     */
+    private static void checkPositionIfStale(ReplicationEvent event, LanePartition partition, PartitionState state) {
+        int epoch = event.offsets.findEpoch();
+        boolean expectsNoLoss =
+                partition.served.hasReplicated() && state.loss().leaderEpoch() <= epoch && epoch <= state.leaderEpoch();
+        if (!state.hasMinIsr() && expectsNoLoss) {
+            event.offsetsResult.lookedUp(new Found(Long.MAX_VALUE, -1, epoch));
+        } else {
+            event.fail(ErrorCode.NOT_ENOUGH_REPLICAS, null);
         }
     }
 

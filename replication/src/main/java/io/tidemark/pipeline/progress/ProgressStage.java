@@ -251,7 +251,7 @@ public final class ProgressStage {
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);
         } else {
             event.offsetsResult.accepted(logStartOffset, leader.endOffsetForClients(), epoch);
-            offsetLookup.find(event, partition, leader.state());
+            offsetLookup.find(event, partition, leader);
         }
     }
 
@@ -275,6 +275,7 @@ public final class ProgressStage {
             partition.progress.moveHighWatermark(highWatermark);
             RecordDeletion.follow(partition, reply.logStartOffset());
             partition.followed.reads().onReply(highWatermark, reply.highWatermark(), reply.logStartOffset(), nowNs);
+            partition.served.onReplicated();
             consumes.onHighWatermark(partition.served);
         }
         markChanged(partition);

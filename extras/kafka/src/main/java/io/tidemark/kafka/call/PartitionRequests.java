@@ -1,8 +1,11 @@
 package io.tidemark.kafka.call;
 
+import io.tidemark.image.ClusterImage;
+import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.message.KafkaErrors;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
@@ -50,10 +53,12 @@ public final class PartitionRequests {
     public void offsets(
             PartitionId id, int leaderEpoch, long findTimestamp, int findEpoch, Consumer<OffsetsReplyDecoder> onReply) {
         encodeOffsets(broker.writer(), id, leaderEpoch, findTimestamp, findEpoch);
-        send(
-                id,
-                frame -> onReply.accept(
-                        broker.reader().offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength())));
+        send(id, frame -> {
+            OffsetsReplyDecoder reply =
+                    broker.reader().offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
+            warnIfWaiting(id, reply.code());
+            onReply.accept(reply);
+        });
     }
 
     /** Sets whether later reads may be served by this broker as a follower. */
@@ -92,11 +97,24 @@ public final class PartitionRequests {
                 .readsCommitted((short) (readsCommitted ? 1 : 0))
                 .maxBytes(maxBytes)
                 .maxWaitMs(maxWaitMs);
-        send(
-                id,
-                frame -> onReply.accept(
-                        broker.reader().consumeReply(frame.buffer(), frame.headerIndex(), frame.headerLength()),
-                        frame));
+        send(id, frame -> {
+            ConsumeReplyDecoder reply =
+                    broker.reader().consumeReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
+            warnIfWaiting(id, reply.code());
+            onReply.accept(reply, frame);
+        });
+    }
+
+    /** Kafka's replies have no text for this. A new leader's short wait for its followers needs no warning. */
+    private void warnIfWaiting(PartitionId id, short code) {
+        if (code != ErrorCode.NOT_ENOUGH_REPLICAS.code() && code != ErrorCode.OFFSET_NOT_AVAILABLE.code()) {
+            return;
+        }
+        ClusterImage image = broker.image();
+        if (image.partition(id).filter(known -> !known.state().hasMinIsr()).isPresent()) {
+            String topic = image.topic(id.topicId()).map(TopicState::name).orElse("");
+            broker.report(ConnectionProblem.READER_AWAITS_MIN_ISR, "topic=" + topic + ", partition=" + id.partition());
+        }
     }
 
     private void send(PartitionId id, Consumer<Frame> onReply) {

@@ -36,6 +36,7 @@ final class FetchedPartition {
     private Position position;
     private @Nullable Offsets offsets;
     private boolean isReading;
+    private boolean awaitsReplicas;
     private boolean skipsIfCold;
     private boolean readsCommitted;
     private @Nullable AbortedRanges abortedInRead;
@@ -74,7 +75,12 @@ final class FetchedPartition {
         return isReading;
     }
 
-    /** Returns null if the latest read failed or ended in a redirect. The reply is then due. */
+    /** Returns whether the latest read failed because the leader may be stale, and lacks the position. */
+    boolean awaitsReplicas() {
+        return awaitsReplicas;
+    }
+
+    /** Returns null if the latest read failed or ended in a redirect. */
     @Nullable
     Offsets offsets() {
         return offsets;
@@ -139,6 +145,7 @@ final class FetchedPartition {
 
     private void onReply(ConsumeReplyDecoder reply, @Nullable LogSlice lease) {
         ErrorCode code = ErrorCode.of(reply.code());
+        awaitsReplicas = code == ErrorCode.NOT_ENOUGH_REPLICAS;
         setOffsets(new Offsets(
                 reply.leaderEpoch(),
                 reply.logStartOffset(),
@@ -168,7 +175,7 @@ final class FetchedPartition {
     private Errors error(ErrorCode code) {
         return switch (code) {
             // NONE comes from a new leader that does not know the high watermark yet.
-            case NONE, BACK_PRESSURE -> Errors.NOT_LEADER_OR_FOLLOWER;
+            case NONE, BACK_PRESSURE, NOT_ENOUGH_REPLICAS -> Errors.NOT_LEADER_OR_FOLLOWER;
             // The epoch may be one that keepRead added, and older clients do not know the error.
             case STALE_EPOCH, UNKNOWN_EPOCH ->
                 version < LEADER_EPOCH_SINCE ? Errors.NOT_LEADER_OR_FOLLOWER : PartitionRequests.error(code);

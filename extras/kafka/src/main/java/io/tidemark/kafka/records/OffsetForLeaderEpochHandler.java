@@ -1,7 +1,5 @@
 package io.tidemark.kafka.records;
 
-import static io.tidemark.kafka.call.PartitionRequests.UNSET;
-
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.GatheredReply;
@@ -11,6 +9,7 @@ import io.tidemark.kafka.call.RequestedTopic;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.Schema;
 import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import java.util.HashSet;
 import java.util.Set;
@@ -50,8 +49,9 @@ public final class OffsetForLeaderEpochHandler implements ApiHandler<OffsetForLe
                     result.setErrorCode(Errors.INVALID_REQUEST.code());
                 } else {
                     gathered.add();
-                    requests.offsets(id, partition.currentLeaderEpoch(), UNSET, partition.leaderEpoch(), reply -> {
-                        fill(result, partition.leaderEpoch(), reply);
+                    int epoch = partition.leaderEpoch();
+                    requests.offsets(id, partition.currentLeaderEpoch(), Schema.CHECK_POSITION, epoch, reply -> {
+                        fill(result, epoch, reply);
                         gathered.done();
                     });
                 }
@@ -62,7 +62,7 @@ public final class OffsetForLeaderEpochHandler implements ApiHandler<OffsetForLe
 
     private static void fill(EpochEndOffset result, int epoch, OffsetsReplyDecoder reply) {
         ErrorCode code = ErrorCode.of(reply.code());
-        if (code == ErrorCode.OFFSET_NOT_AVAILABLE) {
+        if (code == ErrorCode.OFFSET_NOT_AVAILABLE || code == ErrorCode.NOT_ENOUGH_REPLICAS) {
             result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
         } else if (code != ErrorCode.NONE) {
             result.setErrorCode(PartitionRequests.error(code).code());

@@ -174,7 +174,8 @@ final class PendingFetch {
         int size = partition.readBytes();
         window = Math.max(1, size <= partition.remainingBytes() / 2 ? window + 1 : window - 1);
         if (offsets == null) {
-            isDue = true;
+            // The Java consumer repeats a failed Fetch at once, so an error that can last for hours waits out this one.
+            isDue |= !partition.awaitsReplicas();
         } else if (partition.isCold()) {
             load(partition);
         } else if (size > 0
