@@ -178,6 +178,11 @@ public final class ReplicaGrowth {
                         .allMatch(broker -> !broker.isRunning() || target.contains(broker.broker()))) {
             return false;
         }
+        boolean mayLackLog = state.waitsForRepair() || !state.loss().isNone();
+        if (mayLackLog && topics.repairRejection(topic.name()).isPresent()) {
+            // The scope cannot change, and the reassignment may be the only way to give the partition a broker.
+            return false;
+        }
         toFix.merge(id.topicId(), BigInteger.ONE.shiftLeft(id.partition()), BigInteger::or);
         return true;
     }

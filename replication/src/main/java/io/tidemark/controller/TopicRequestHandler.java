@@ -2,7 +2,6 @@ package io.tidemark.controller;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.GrowthScope;
-import io.tidemark.image.TopicRevisions;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
 import io.tidemark.partition.PartitionId;
@@ -45,6 +44,7 @@ final class TopicRequestHandler {
     private final DeletedTopics deleted = new DeletedTopics();
 
     private final DiskNames disks = new DiskNames();
+    private Set<Integer> registeredIds = Set.of();
     /** Changes that no client asked for have negative ids. */
     private long lastOwnRequestId;
 
@@ -112,6 +112,13 @@ final class TopicRequestHandler {
 
     void onBrokers(Map<Integer, BrokerRegistration> registered) {
         disks.update(registered.values());
+        registeredIds = Set.copyOf(registered.keySet());
+    }
+
+    /** Returns why a repair does not let the topic change; see {@link UnreportedTopic}. */
+    Optional<String> repairRejection(String name) {
+        PartitionChanges.Target all = new PartitionChanges.Target(name, PartitionChanges.ALL_PARTITIONS, List.of());
+        return UnreportedTopic.rejection(name, statesOf(all), registeredIds);
     }
 
     @Nullable
@@ -209,6 +216,7 @@ final class TopicRequestHandler {
         List<BrokerRegistration> running = running(brokers);
         TopicState current = before.withCurrentFactor(states);
         Optional<AdminResult> rejection = TopicCreation.mistake(request, current, running.size())
+                .or(() -> repairRejection(before.name()))
                 .<AdminResult>map(AdminResult.Rejected::new)
                 .or(() ->
                         TopicCreation.missingBrokers(request, current, running).map(TopicRequestHandler::lacksBrokers));
@@ -401,8 +409,9 @@ final class TopicRequestHandler {
             out.reply(requestId, new AdminResult.Rejected(String.valueOf(rejected.getMessage())));
             return;
         }
-        Optional<String> rejection =
-                TopicCreation.versionRejection(topic.name(), request.changes(), brokerWide, running(brokers));
+        Optional<String> rejection = TopicCreation.versionRejection(
+                        topic.name(), request.changes(), brokerWide, running(brokers))
+                .or(() -> topic.equals(before) ? Optional.empty() : repairRejection(topic.name()));
         if (rejection.isPresent()) {
             out.reply(requestId, new AdminResult.Rejected(rejection.get()));
         } else if (topic.equals(before)) {
@@ -503,21 +512,11 @@ final class TopicRequestHandler {
             initial.add(PartitionState.initial(
                     replicas, isr, inEffect.minIsrOf(replicas.size()), inEffect.durability(), controllerEpoch));
         }
-        TopicChange change = new TopicChange(ordered(topic), topic.revision() - 1, firstPartition, initial);
+        TopicChange change = new TopicChange(topic, firstPartition, initial);
         inFlight.put(requestId, change);
         isGroupsOutdated = true;
         changing.add(topic.name());
         out.storeTopic(requestId, change);
-    }
-
-    /** An absent broker must be able to tell whether the change has replaced its own retention (R41). */
-    private TopicState ordered(TopicState next) {
-        TopicState before = topicsById.get(next.topicId());
-        PartitionChanges.Target all =
-                new PartitionChanges.Target(next.name(), PartitionChanges.ALL_PARTITIONS, List.of());
-        return before != null && statesOf(all).stream().anyMatch(PartitionState::waitsForRepair)
-                ? next.withRevision(TopicRevisions.whileWaiting(before, next.config()))
-                : next;
     }
 
     private List<List<Integer>> place(

@@ -5,7 +5,6 @@ import static io.tidemark.rebuild.RebuildPlanner.EPOCH_MARGIN;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.image.Tombstone;
 import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicRevisions;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.LogSummary;
@@ -35,10 +34,18 @@ final class TopicSurvey {
             new TopicConfig(Map.of(TopicConfig.RETENTION_MS, "-1", TopicConfig.RETENTION_BYTES, "-1"));
     private static final Comparator<TopicState> BY_REVISION = Comparator.comparingInt(TopicState::revision);
 
+    /** The settings that decide which records retention and compaction delete. Those of a group must fit together. */
+    private static final List<List<String>> RETENTION_GROUPS = List.of(
+            List.of(TopicConfig.RETENTION_MS),
+            List.of(TopicConfig.RETENTION_BYTES),
+            List.of(TopicConfig.CLEANUP_POLICY),
+            List.of(TopicConfig.DELETE_RETENTION_MS),
+            List.of(TopicConfig.MIN_COMPACTION_LAG_MS, TopicConfig.MAX_COMPACTION_LAG_MS));
+
     private final String name;
     private final UUID id;
     private final Optional<TopicState> stored;
-    /** Whether a stored partition waits for a repair. The stored revision then follows {@link TopicRevisions}. */
+    /** Whether a stored partition waits for a repair. */
     private final boolean isWaiting;
 
     private final Map<Integer, Map<Integer, LogSummary>> partitions = new TreeMap<>();
@@ -138,7 +145,7 @@ final class TopicSurvey {
         TopicConfig config = current.config().withValuesOf(own.config(), newer);
         return count == current.partitions() && config.equals(current.config())
                 ? current
-                : copy(current, count, TopicRevisions.merged(current, own), config);
+                : copy(current, count, merged(current, own), config);
     }
 
     /** Returns the settings of retention in which a copy is newer, and that nobody has set since the repair. */
@@ -147,11 +154,11 @@ final class TopicSurvey {
         if (repaired != null) {
             Map<String, String> before = repaired.config().asSet();
             Map<String, String> now = current.config().asSet();
-            TopicRevisions.RETENTION_GROUPS.stream()
+            RETENTION_GROUPS.stream()
                     .filter(group -> group.stream().allMatch(key -> Objects.equals(before.get(key), now.get(key))))
                     .forEach(newer::addAll);
-        } else if (isWaiting && TopicRevisions.lead(copy, current) > 0) {
-            newer.addAll(TopicRevisions.RETENTION);
+        } else if (isWaiting && lead(copy, current) > 0) {
+            RETENTION_GROUPS.forEach(newer::addAll);
         }
         // A stale permission for unclean elections would lose records too.
         if (!newer.isEmpty()
@@ -165,13 +172,26 @@ final class TopicSurvey {
     /** A broker that has missed a rebuild can also return in the next one, instead of amending it. */
     private TopicState withLateRetention(TopicState current) {
         TopicState latest = saved(broker -> true)
-                .max(Comparator.comparingInt(copy -> TopicRevisions.lead(copy, current)))
+                .max(Comparator.comparingInt(copy -> lead(copy, current)))
                 .orElse(current);
         List<String> newer = latest.isNewerThan(current) ? List.of() : newerRetention(latest, current, null);
         return newer.isEmpty()
                 ? current
                 : current.configured(current.config().withValuesOf(latest.config(), newer))
-                        .withRevision(TopicRevisions.merged(current, latest));
+                        .withRevision(merged(current, latest));
+    }
+
+    /**
+     * Returns how many more changes a copy has counted than the store. A repair adds only whole margins to a revision.
+     * So does release 0.8 for a change while a partition waits, plus 1,000 if the change sets the retention.
+     */
+    private static int lead(TopicState copy, TopicState current) {
+        return Math.max(0, copy.revision() % EPOCH_MARGIN - current.revision() % EPOCH_MARGIN);
+    }
+
+    /** With a single margin, the next late broker would take the topic for one that has not changed since the repair. */
+    private static int merged(TopicState current, TopicState copy) {
+        return current.revision() + 2 * EPOCH_MARGIN + lead(copy, current);
     }
 
     private TopicState copy(TopicState from, int count, int revision, TopicConfig config) {
@@ -212,8 +232,8 @@ final class TopicSurvey {
                     + ", minIsr=" + topic.minIsr() + ", durability=" + topic.durability()
                     + stored.map(old -> ", settingsInStore=" + old.config().toMap())
                             .orElse("")
-                    + "; correct the settings with 'tidemark topic alter', unless a broker with its logs returns."
-                    + " If you set any retention, none of that broker's applies");
+                    + "; unless a broker with its logs returns, correct the settings with 'tidemark topic alter'"
+                    + " when every partition has a leader");
         }
         return topic;
     }

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicRevisions;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
 import io.tidemark.log.FileNames;
@@ -49,30 +48,6 @@ class TopicAlterationTest {
 
     private static AlterTopic set(String name, String value) {
         return new AlterTopic("t", Map.of(name, value));
-    }
-
-    @Test
-    void shouldLetAnAbsentBrokerTellWhetherRetentionWasSetWhileAPartitionWaited() {
-        TopicState unseen = TOPIC.withRevision(TOPIC.revision() + 1);
-        ControllerCore core = started(TOPIC);
-        core.onPartitionState(P1, Fixtures.held(ALONE), new StateVersion(1, 2, 2));
-
-        core.admin(1, set("segment.ms", "1000"));
-        core.onTopicStored(1, List.of());
-        core.admin(2, set("retention.ms", "1000"));
-
-        TopicState first = out.creations.get(0).topic();
-        assertEquals(1, TopicRevisions.lead(unseen, first));
-        assertEquals(0, TopicRevisions.lead(unseen, out.creations.get(1).topic()));
-        assertEquals(first.revision(), out.creations.get(1).basisRevision());
-    }
-
-    @Test
-    void shouldNotUseUpTheRevisionsWhileAPartitionWaits() {
-        int limit = Integer.MAX_VALUE / 2;
-
-        assertTrue(TopicRevisions.whileWaiting(TOPIC.withRevision(limit - 1), TOPIC.config()) > limit + 1);
-        assertEquals(limit + 1, TopicRevisions.whileWaiting(TOPIC.withRevision(limit), TOPIC.config()));
     }
 
     // Each partition gets a new leader epoch, because earlier fetches did not imply an fsync. Only its leader completes

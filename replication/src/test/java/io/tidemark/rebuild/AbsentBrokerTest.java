@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Key;
 import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicRevisions;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.EpochStart;
@@ -177,6 +176,17 @@ class AbsentBrokerTest {
         assertEquals(Map.of(RETENTION_MS, "1000", CLEANUP_POLICY, "compact", SEGMENT_MS, "1"), settings());
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"ONLY_ON_THE_ABSENT_BROKER", "HELD"})
+    void shouldApplyNewerRetentionToAnUnchangedTopicInAnotherRepair(Layout layout) {
+        repair(layout.topic, layout.state);
+        report(ABSENT, changed(layout.topic, RETENTION_MS, "-1"), layout.state);
+
+        store.putAll(RebuildPlanner.repair(inventories, store, Map.of(), 0).values());
+
+        assertEquals(Map.of(RETENTION_MS, "-1"), settings());
+    }
+
     @Test
     void shouldKeepAReassignmentWhileThePartitionIsHeld() {
         Layout layout = Layout.HELD;
@@ -202,10 +212,13 @@ class AbsentBrokerTest {
         store.putAll(RebuildPlanner.repair(inventories, store, Map.of(), 0).values());
     }
 
-    /** Changes the stored topic as the controller does. */
+    /** Changes the stored topic as the controller does. Only release 0.8 changes one that no replica has reported. */
     private void alter(String setting, String value) {
         TopicState next = changed(topic(), setting, value);
-        int revision = state().waitsForRepair() ? TopicRevisions.whileWaiting(topic(), next.config()) : next.revision();
+        boolean isUnreported =
+                inventories.stream().allMatch(inventory -> inventory.logs().isEmpty());
+        int stepOfRelease = 200_000 + (setting.startsWith("retention.") ? 1_000 : 0);
+        int revision = isUnreported ? topic().revision() + stepOfRelease : next.revision();
         store.put(TOPIC_KEY, MetadataJson.encode(next.withRevision(revision)));
     }
 

@@ -239,7 +239,7 @@ final class TopicStorage {
             }
             return present != null
                     && present.topicId().equals(topic.topicId())
-                    && present.revision() == change.basisRevision();
+                    && present.revision() == change.topic().revision() - 1;
         }
 
         private void keep(Entry entry) {
