@@ -1,6 +1,5 @@
 package io.tidemark.client;
 
-import io.tidemark.client.internal.support.NoCallbacks;
 import io.tidemark.log.TopicPartition;
 import java.time.Duration;
 import java.time.Instant;
@@ -68,17 +67,18 @@ public interface Consumer extends AutoCloseable {
     }
 
     /**
-     * Subscribes without a listener; see {@link #subscribe(Collection, ConsumerRebalanceListener)}.
+     * Subscribes without a listener; see {@link #subscribe(Collection)}.
      */
     default void subscribe(String... topics) {
         subscribe(List.of(topics));
     }
 
     /**
-     * Subscribes without a listener; see {@link #subscribe(Collection, ConsumerRebalanceListener)}.
+     * Subscribes without a listener; see {@link #subscribe(Collection, ConsumerRebalanceListener)}. Each rebalance then
+     * pauses the whole group, and gives this consumer all of its partitions at once.
      */
     default void subscribe(Collection<String> topics) {
-        subscribe(topics, new NoCallbacks());
+        subscribe(topics, new ConsumerRebalanceListener() {});
     }
 
     /**

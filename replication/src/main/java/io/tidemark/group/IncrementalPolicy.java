@@ -28,8 +28,8 @@ final class IncrementalPolicy {
         for (Member member : group.members()) {
             if (!member.allowsIncremental()) {
                 return "member " + member.id
-                        + " has a plain ConsumerRebalanceListener, or is a client of Kafka or of an earlier release"
-                        + "; use IncrementalRebalanceListener or group.protocol=consumer, or upgrade it";
+                        + " has no IncrementalRebalanceListener, or is a client of Kafka or of an earlier release"
+                        + "; subscribe with that interface, use group.protocol=consumer, or upgrade it";
             }
         }
         if (hasOlderBrokers.getAsBoolean()) {

@@ -263,6 +263,22 @@ final class IncrementalRebalance {
         return share.isClassic() && share.isInformed && share.member.epoch == group.generation();
     }
 
+    /** Returns whether a loaded group is what a leader's rebalance would give: one generation, with settled ranges. */
+    boolean equalsClassicGeneration(long nowMs) {
+        if (!shares.values().stream()
+                .allMatch(share ->
+                        share.classicProtocol.equals(Reconcile.RANGE) && share.member.epoch == group.generation())) {
+            return false;
+        }
+        ownership.chooseTargets(shares.values());
+        ownership.review(shares.values(), nowMs);
+        return areAllSettled();
+    }
+
+    private boolean areAllSettled() {
+        return shares.values().stream().allMatch(share -> share.status == Share.Status.SETTLED);
+    }
+
     /** An earlier epoch is valid for the partitions that the member has had ever since. */
     GroupReply checkEpoch(Member member, int epoch, @Nullable List<GroupOffset> offsets) {
         Share share = shareOf(member);
@@ -346,12 +362,12 @@ final class IncrementalRebalance {
     }
 
     private void replyToWaiting(GroupReply stored, long nowMs) {
-        Set<Share> owners = ownership.owners();
+        Set<Share> owners = ownership.partitionsBy(slot -> slot.owner).keySet();
         shares.forEach((member, share) -> {
             share.isUnstored &= isUnstored;
             // With an empty assignment, the member would learn of its first partitions only at a later heartbeat.
             boolean awaitsFirst =
-                    member.allowsIncremental() && share.status != Share.Status.SETTLED && !owners.contains(share);
+                    member.allowsIncremental() && share.status == Share.Status.WAITING && !owners.contains(share);
             if (member.isWaiting() && (isUnstored || !awaitsFirst)) {
                 member.complete(isUnstored ? stored : assignmentOf(share), nowMs);
             }
@@ -405,9 +421,8 @@ final class IncrementalRebalance {
 
     /** Names a leader unless the group needs the consumer protocol, so that Kafka's tools show a classic group. */
     GroupReply.Summary summary() {
-        boolean isSettled = shares.values().stream().allMatch(share -> share.status == Share.Status.SETTLED);
         return summary(
-                isSettled && !areTargetsStale,
+                areAllSettled() && !areTargetsStale,
                 group.generation(),
                 Targets.electAssignor(shares.values()),
                 isOptional() ? group.leaderId() : "");

@@ -118,10 +118,6 @@ final class Member {
         return RebalanceMark.INCREMENTAL.isIn(subscription(GroupRequest.Reconcile.RANGE));
     }
 
-    boolean needsWholeFirstShare() {
-        return RebalanceMark.WHOLE_FIRST_SHARE.isIn(subscription(GroupRequest.Reconcile.RANGE));
-    }
-
     boolean hasProtocols(List<GroupRequest.Entry> others) {
         return protocolNames()
                         .equals(others.stream().map(GroupRequest.Entry::name).toList())

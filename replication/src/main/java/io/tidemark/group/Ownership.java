@@ -107,7 +107,7 @@ final class Ownership {
      * @param beforeChange is called for a member before each change of its partitions
      */
     void advance(Consumer<Share> beforeChange) {
-        Set<Share> blocked = new HashSet<>();
+        Set<Share> revoking = new HashSet<>();
         for (Slot slot : slots.values()) {
             Share owner = slot.owner;
             if (owner == null) {
@@ -127,31 +127,17 @@ final class Ownership {
             // The member may still be about to take an assigned partition that it did not report.
             slot.isDropped &= slot.isRevoked;
             if (slot.isRevoked && !slot.isDropped) {
-                blocked.add(owner);
+                revoking.add(owner);
             }
         }
         slots.values().removeIf(slot -> slot.owner == null && slot.target == null);
-        blocked.addAll(awaitingWholeShares());
         for (Slot slot : slots.values()) {
             Share target = slot.target;
-            if (slot.owner == null && target != null && target.canTake() && !blocked.contains(target)) {
+            if (slot.owner == null && target != null && target.canTake() && !revoking.contains(target)) {
                 beforeChange.accept(target);
                 slot.grant(target);
             }
         }
-    }
-
-    private List<Share> awaitingWholeShares() {
-        Set<Share> owners = owners();
-        return partitionsBy(slot -> slot.owner == null || owners.contains(slot.target) ? null : slot.target)
-                .keySet()
-                .stream()
-                .filter(share -> share.member.needsWholeFirstShare())
-                .toList();
-    }
-
-    Set<Share> owners() {
-        return partitionsBy(slot -> slot.owner).keySet();
     }
 
     /** Sets the status and the deadline of each member. */

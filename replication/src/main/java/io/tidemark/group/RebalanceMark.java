@@ -1,5 +1,6 @@
 package io.tidemark.group;
 
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -7,12 +8,7 @@ import java.util.Arrays;
 public enum RebalanceMark {
     NONE(""),
     /** The coordinator may assign. */
-    INCREMENTAL(":incremental"),
-    /**
-     * The same, but while the member has no partitions, it gets all of its targets at once. An application without
-     * callbacks seeks after its first assignment, and a second rebalance would undo that.
-     */
-    WHOLE_FIRST_SHARE(":whole:incremental");
+    INCREMENTAL(":incremental");
 
     private final String text;
 
@@ -24,10 +20,16 @@ public enum RebalanceMark {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** Each mark includes the previous ones. */
+    /**
+     * The user data must be only the hash and this mark. A consumer of release 0.8 without callbacks sends {@code
+     * :whole:incremental}, which counts as no mark, because its application expects rebalances of the whole group.
+     */
     boolean isIn(byte[] subscription) {
         byte[] mark = bytes();
-        int from = Math.max(0, subscription.length - mark.length);
-        return Arrays.equals(subscription, from, subscription.length, mark, 0, mark.length);
+        int from = subscription.length - mark.length;
+        int lengthAt = from - 2 * Integer.BYTES;
+        return lengthAt >= 0
+                && ByteBuffer.wrap(subscription).getInt(lengthAt) == Integer.BYTES + mark.length
+                && Arrays.equals(subscription, from, subscription.length, mark, 0, mark.length);
     }
 }

@@ -99,7 +99,7 @@ class ListenerDeploymentTest extends ListenerCase {
         List<ConsumerRebalanceListener> kinds =
                 List.of(new ConsumerRebalanceListener() {}, new IncrementalRebalanceListener() {});
         try (Consumer first = client.consumer(config)) {
-            first.subscribe("in", "out");
+            first.subscribe(List.of("in", "out"), new IncrementalRebalanceListener() {});
             for (ConsumerRebalanceListener callbacks : kinds) {
                 pollUntilShares(4, first);
                 assertTrue(describe().isIncremental());

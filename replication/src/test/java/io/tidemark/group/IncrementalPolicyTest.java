@@ -1,5 +1,6 @@
 package io.tidemark.group;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +14,7 @@ import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Entry;
 import io.tidemark.wire.GroupRequest.Membership;
 import io.tidemark.wire.GroupRequest.Reconcile;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -26,13 +28,20 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Groups that have only classic members, and for which the coordinator assigns while the policy allows it. */
 class IncrementalPolicyTest extends CoordinatorCase {
     private final List<Peer> peers = new ArrayList<>();
     private final Map<TopicPartition, Integer> generations = new HashMap<>();
+
+    private enum Kind {
+        PLAIN,
+        /** A consumer of release 0.8 without callbacks, which has a mark of its own. */
+        PLAIN_OF_0_8,
+        INCREMENTAL
+    }
 
     @BeforeEach
     void createTopic() {
@@ -47,7 +56,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
             coordinator = load();
         }
         busy.isBusy = true;
-        Peer added = new Peer("d", RebalanceMark.INCREMENTAL);
+        Peer added = new Peer("d", Kind.INCREMENTAL);
         assertShares("[[0, 1, 2, 3], [4, 5], [6, 7, 8], [9, 10, 11]]");
         assertEquals("PreparingRebalance", describe().group().state());
         added.leave();
@@ -63,7 +72,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
     void shouldAnswerANewMemberWithItsFirstPartitions() {
         Peer busy = start("a");
         busy.isBusy = true;
-        Peer added = new Peer("b", RebalanceMark.INCREMENTAL);
+        Peer added = new Peer("b", Kind.INCREMENTAL);
         run();
         assertEquals(0, added.assignments);
         busy.isBusy = false;
@@ -72,22 +81,21 @@ class IncrementalPolicyTest extends CoordinatorCase {
         assertEquals(6, added.owned.size());
     }
 
-    @ParameterizedTest
-    @CsvSource({"INCREMENTAL, '[6, 7]', 2", "WHOLE_FIRST_SHARE, [], 1"})
-    void shouldSplitAFirstShareOnlyForAMemberWithCallbacks(RebalanceMark mark, String early, int assignments) {
+    @Test
+    void shouldGrantTheFreePartOfAFirstShare() {
         Peer busy = start("a", "c");
         busy.isBusy = true;
-        Peer added = new Peer("b", mark);
-        assertShares("[[0, 1, 2, 3, 4, 5], [8, 9, 10, 11], " + early + "]");
+        Peer added = new Peer("b", Kind.INCREMENTAL);
+        assertShares("[[0, 1, 2, 3, 4, 5], [8, 9, 10, 11], [6, 7]]");
         busy.isBusy = false;
         assertShares("[[0, 1, 2, 3], [8, 9, 10, 11], [4, 5, 6, 7]]");
-        assertEquals(assignments, added.assignments);
+        assertEquals(2, added.assignments);
     }
 
     @Test
     void shouldRemoveAMemberThatStaysBusyBeyondItsRebalanceTimeout() {
         Peer busy = start("a");
-        Peer added = new Peer("b", RebalanceMark.INCREMENTAL);
+        Peer added = new Peer("b", Kind.INCREMENTAL);
         added.step();
         peers.remove(busy);
         for (int i = 0; i < 3; i++) {
@@ -112,11 +120,12 @@ class IncrementalPolicyTest extends CoordinatorCase {
         assertEquals(1, owner.assignments);
     }
 
-    @Test
-    void shouldGiveAMemberWithPlainCallbacksOneClassicRebalance() {
+    @ParameterizedTest
+    @EnumSource(names = {"PLAIN", "PLAIN_OF_0_8"})
+    void shouldGiveAPlainMemberOneClassicRebalance(Kind kind) {
         Peer busy = start("a", "b", "c");
         busy.isBusy = true;
-        Peer plain = new Peer("d", RebalanceMark.NONE);
+        Peer plain = new Peer("d", kind);
         assertShares("[[0, 1, 2, 3], [], [], []]");
         coordinator = load();
         peers.forEach(Peer::loseReply);
@@ -125,7 +134,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
         busy.isBusy = false;
         assertShares("[[0, 1, 2], [3, 4, 5], [6, 7, 8], [9, 10, 11]]");
         assertEquals(1, plain.assignments);
-        assertClassic("member " + plain.member.memberId() + " has a plain");
+        assertClassic("member " + plain.member.memberId() + " has no IncrementalRebalanceListener");
         plain.leave();
         run();
         assertTrue(describe().hasMemberDetails());
@@ -134,7 +143,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
     @Test
     void shouldStoreALeaveThatCompletesTheJoins() {
         Peer last = start("a");
-        Peer plain = new Peer("b", RebalanceMark.NONE);
+        Peer plain = new Peer("b", Kind.PLAIN);
         plain.step();
         last.leave();
         coordinator = load();
@@ -156,6 +165,56 @@ class IncrementalPolicyTest extends CoordinatorCase {
         run();
         assertClassic("earlier release");
         assertEquals(assignments + 1, a.assignments);
+    }
+
+    /** Each rebalance would make a member that never commits read its partitions again. */
+    @ParameterizedTest
+    @EnumSource(names = {"PLAIN", "PLAIN_OF_0_8"})
+    void shouldNotRebalanceAPlainMemberWhileBrokersAreUpgradedAndRolledBack(Kind kind) {
+        Peer lone = new Peer("a", kind);
+        for (boolean isMixed : List.of(true, false, true, false)) {
+            hasOlderBrokers = isMixed;
+            run();
+            coordinator = load();
+            run();
+            assertEquals(1, lone.assignments);
+        }
+    }
+
+    @Test
+    void shouldLoadASettledGroupAsClassicWithoutARebalance() {
+        Peer a = start("a", "b");
+        int assignments = a.assignments;
+        hasOlderBrokers = true;
+        coordinator = load();
+        assertShares("[[0, 1, 2, 3, 4, 5], [6, 7, 8, 9, 10, 11]]");
+        assertClassic("earlier release");
+        assertEquals("range", describe().group().protocol());
+        assertEquals(assignments, a.assignments);
+        ok(a.commit());
+        partitionCounts.put("t", 14);
+        assertShares("[[0, 1, 2, 3, 4, 5, 6], [7, 8, 9, 10, 11, 12, 13]]");
+    }
+
+    @Test
+    void shouldRebalanceALoadedGroupWhosePartitionsHaveNoOwnerYet() {
+        start("a", "b");
+        hasOlderBrokers = true;
+        partitionCounts.put("t", 14);
+        coordinator = load();
+        assertEquals("PreparingRebalance", describe().group().state());
+        assertShares("[[0, 1, 2, 3, 4, 5, 6], [7, 8, 9, 10, 11, 12, 13]]");
+    }
+
+    @Test
+    void shouldLetAMemberWithAnEarlierEpochCommitBeforeALoadedGroupBecomesClassic() {
+        partitionCounts.put("t", 1);
+        Peer owner = start("a", "b");
+        hasOlderBrokers = true;
+        coordinator = load();
+        ok(owner.commit());
+        assertShares("[[0], []]");
+        assertClassic("earlier release");
     }
 
     @Test
@@ -207,7 +266,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
     @Test
     void shouldFreePartitionsWhoseSyncWentToThePreviousCoordinator() {
         Peer a = start("a");
-        Peer b = new Peer("b", RebalanceMark.INCREMENTAL);
+        Peer b = new Peer("b", Kind.INCREMENTAL);
         b.step();
         while (a.assignments == 1) {
             a.step();
@@ -248,7 +307,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
             assertEquals("Stable", describe().group().state());
             assertEquals(12, peers.stream().mapToInt(peer -> peer.owned.size()).sum());
             assertEquals(
-                    !hasOlderBrokers && peers.stream().allMatch(peer -> peer.mark != RebalanceMark.NONE),
+                    !hasOlderBrokers && peers.stream().allMatch(peer -> peer.kind == Kind.INCREMENTAL),
                     describe().hasMemberDetails());
             log.subList(0, log.size() - 1).clear();
         }
@@ -260,8 +319,8 @@ class IncrementalPolicyTest extends CoordinatorCase {
             case 0, 1 -> {
                 String name = "m" + random.nextInt(4);
                 peers.removeIf(each -> each.member.instanceId().equals(name));
-                RebalanceMark mark = random.nextBoolean() ? RebalanceMark.INCREMENTAL : RebalanceMark.WHOLE_FIRST_SHARE;
-                new Peer(name, random.nextInt(6) == 0 ? RebalanceMark.NONE : mark).step();
+                Kind plain = random.nextBoolean() ? Kind.PLAIN : Kind.PLAIN_OF_0_8;
+                new Peer(name, random.nextInt(6) == 0 ? plain : Kind.INCREMENTAL).step();
             }
             case 2 -> {
                 if (peers.size() > 1) {
@@ -287,7 +346,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
     /** Starts one member after the other, and returns the first. */
     private Peer start(String... names) {
         for (String name : names) {
-            new Peer(name, RebalanceMark.INCREMENTAL).step();
+            new Peer(name, Kind.INCREMENTAL).step();
             run();
         }
         return peers.get(peers.size() - names.length);
@@ -323,7 +382,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
 
     /** A static member that behaves like the native consumer. While it is busy, it keeps its partitions. */
     private final class Peer {
-        final RebalanceMark mark;
+        final Kind kind;
         Membership member;
         List<TopicPartition> owned = List.of();
         boolean isBusy;
@@ -333,8 +392,8 @@ class IncrementalPolicyTest extends CoordinatorCase {
         private boolean isSyncing;
         private boolean mustJoin = true;
 
-        Peer(String instanceId, RebalanceMark mark) {
-            this.mark = mark;
+        Peer(String instanceId, Kind kind) {
+            this.kind = kind;
             member = new Membership("", instanceId, -1);
             peers.add(this);
         }
@@ -352,7 +411,6 @@ class IncrementalPolicyTest extends CoordinatorCase {
         }
 
         private void join() {
-            byte[] topics = ConsumerProtocol.encodeSubscription(List.of("t"), 0, mark);
             owned = List.of();
             isSyncing = false;
             call = send(new GroupRequest.Join(
@@ -363,7 +421,23 @@ class IncrementalPolicyTest extends CoordinatorCase {
                     SESSION_MS,
                     REBALANCE_MS,
                     "consumer",
-                    List.of(new Entry("range", topics))));
+                    List.of(new Entry("range", subscription()))));
+        }
+
+        private byte[] subscription() {
+            byte[] plain = ConsumerProtocol.encodeSubscription(List.of("t"), 0);
+            return switch (kind) {
+                case PLAIN -> plain;
+                case INCREMENTAL -> ConsumerProtocol.encodeSubscription(List.of("t"), 0, RebalanceMark.INCREMENTAL);
+                case PLAIN_OF_0_8 -> {
+                    byte[] mark = ":whole:incremental".getBytes(US_ASCII);
+                    yield ByteBuffer.allocate(plain.length + mark.length)
+                            .put(plain)
+                            .put(mark)
+                            .putInt(plain.length - 2 * Integer.BYTES, Integer.BYTES + mark.length)
+                            .array();
+                }
+            };
         }
 
         private void onReply(GroupReply reply) {

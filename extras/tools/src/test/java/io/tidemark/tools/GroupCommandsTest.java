@@ -14,7 +14,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
-import io.tidemark.client.ConsumerRebalanceListener;
+import io.tidemark.client.IncrementalRebalanceListener;
 import io.tidemark.client.Listener;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
@@ -136,9 +136,9 @@ final class GroupCommandsTest {
         try (Consumer busy = client.consumer(config);
                 Consumer added = client.consumer(config);
                 Consumer plain = client.consumer(config)) {
-            busy.subscribe("jobs");
+            busy.subscribe(List.of("jobs"), new IncrementalRebalanceListener() {});
             await("records", () -> !busy.poll(Duration.ofMillis(5)).isEmpty());
-            added.subscribe("jobs");
+            added.subscribe(List.of("jobs"), new IncrementalRebalanceListener() {});
             added.poll(Duration.ZERO);
             await("the join", () -> succeed("group describe g").get(0).contains("members=2"));
             var members = client.admin().describeConsumerGroup("g").members();
@@ -152,11 +152,11 @@ final class GroupCommandsTest {
             assertTrue(json.contains("\"assignedBy\":\"coordinator\",\"assignor\":\"range\""), json);
             assertTrue(json.endsWith("\"movingTo\":\"" + target + "\"}]}"), json);
 
-            plain.subscribe(List.of("jobs"), new ConsumerRebalanceListener() {});
+            plain.subscribe("jobs");
             plain.poll(Duration.ZERO);
             await("the join", () -> succeed("group describe g").get(0).contains("members=3"));
             String line = succeed("group describe g").get(7);
-            assertTrue(line.matches("assignedBy=leader assignor=range reason=member .* has a plain .*"), line);
+            assertTrue(line.matches("assignedBy=leader assignor=range reason=member .* has no Incremental.*"), line);
         }
     }
 

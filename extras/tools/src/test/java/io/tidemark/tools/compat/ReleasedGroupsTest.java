@@ -57,8 +57,13 @@ class ReleasedGroupsTest {
         try (Broker broker = SampleBroker.start(directory)) {
             Client client = broker.client();
             assertEquals(expected("groups.txt"), SampleGroups.describe(client));
-            // A group with a classic record becomes incremental at the coordinator's next check.
-            List<String> members = expected("members.txt");
+            // A group with a classic record becomes incremental at the coordinator's next check. Release 0.8 also
+            // assigned for members without callbacks. Their groups keep all members and partitions, and get a leader.
+            List<String> members = expected("members.txt").stream()
+                    .map(line -> release == ReleasedFiles.EIGHTH && !line.startsWith("only-INCREMENTAL ")
+                            ? line.replace(" coordinator ", " leader ")
+                            : line)
+                    .toList();
             Await.until(
                     () -> members + ", got " + SampleNativeGroups.describe(client),
                     () -> members.equals(SampleNativeGroups.describe(client)));

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.group.ConsumerProtocol;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.wire.GroupRequest.Join;
 import io.tidemark.wire.GroupRequest.Reconcile;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -61,8 +63,17 @@ class ReleasedMessagesTest {
             assertEquals(
                     SampleFrames.frame(SampleMarks.join(SampleMarks.SUBSCRIPTIONS.get(i))), SampleFrames.frame(join));
         }
-        assertTrue(SampleFrames.groupReply(frames.get(3)).hasMemberDetails());
-        Map<String, Long> counters = SampleFrames.counters(frames.get(4));
+        // Release 0.8 has a third join, whose mark today's clients do not send.
+        int joins = frames.size() - 2;
+        for (String frame : frames.subList(0, joins)) {
+            Join join = assertInstanceOf(Join.class, SampleFrames.groupRequest(frame));
+            assertEquals(
+                    Set.of("orders"),
+                    ConsumerProtocol.decodeSubscriptionStrictly(
+                            join.protocols().get(0).content()));
+        }
+        assertTrue(SampleFrames.groupReply(frames.get(joins)).hasMemberDetails());
+        Map<String, Long> counters = SampleFrames.counters(frames.get(joins + 1));
         for (ReplicaNotice notice : SampleMarks.NOTICES) {
             assertEquals(List.of(notice), ReplicaNotice.decode(notice.kind(), notice.broker(), counters));
         }

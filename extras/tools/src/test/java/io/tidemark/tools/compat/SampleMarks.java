@@ -16,8 +16,7 @@ import java.util.TreeMap;
 
 /** Frames with the texts that wire schema 6 puts into older fields, which the random frames do not show. */
 final class SampleMarks {
-    static final List<RebalanceMark> SUBSCRIPTIONS =
-            List.of(RebalanceMark.NONE, RebalanceMark.INCREMENTAL, RebalanceMark.WHOLE_FIRST_SHARE);
+    static final List<RebalanceMark> SUBSCRIPTIONS = List.of(RebalanceMark.NONE, RebalanceMark.INCREMENTAL);
     static final List<ReplicaNotice> NOTICES = List.of(
             new ReplicaNotice(Kind.CORRUPT, 1, "orders", 0, 10, 20),
             new ReplicaNotice(Kind.FAILED, 1, "mail.eu-1", 1, 30, 30),

@@ -25,14 +25,17 @@ import java.util.stream.Stream;
  * has had only its first rebalance, so its record is classic, and only the mark makes it incremental.
  */
 final class SampleNativeGroups {
-    /** Its second member has joined while the coordinator assigned, so its record is that of an incremental group. */
+    /**
+     * Its second member has joined while the coordinator assigned, so its record is that of an incremental group. In
+     * release 0.8 its first member has no callbacks.
+     */
     static final String GROWN = "grown";
 
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 2;
     private static final Duration POLL = Duration.ofMillis(10);
 
-    /** How a member subscribes, which decides its mark. The name is also its instance id. */
+    /** How a member subscribes, which decides its mark. The name is also its default instance id. */
     enum Callbacks {
         NONE,
         INCREMENTAL,
@@ -49,7 +52,7 @@ final class SampleNativeGroups {
         for (Callbacks callbacks : Callbacks.values()) {
             members.add(member(client, "only-" + callbacks, callbacks));
         }
-        Consumer first = member(client, GROWN, Callbacks.NONE);
+        Consumer first = member(client, GROWN, "first", Callbacks.INCREMENTAL);
         members.add(first);
         pollUntil(
                 members,
@@ -76,9 +79,13 @@ final class SampleNativeGroups {
     }
 
     static Consumer member(Client client, String group, Callbacks callbacks) {
+        return member(client, group, callbacks.name(), callbacks);
+    }
+
+    private static Consumer member(Client client, String group, String instanceId, Callbacks callbacks) {
         Consumer member = client.consumer(ConsumerConfig.builder()
                 .groupId(group)
-                .groupInstanceId(callbacks.name())
+                .groupInstanceId(instanceId)
                 .sessionTimeout(Duration.ofMinutes(5))
                 .enableAutoCommit(false)
                 .build());

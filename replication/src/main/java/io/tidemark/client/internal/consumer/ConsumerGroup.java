@@ -11,7 +11,6 @@ import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.GroupRequests;
 import io.tidemark.client.internal.agent.RevokedRecords;
 import io.tidemark.client.internal.support.Deadlines;
-import io.tidemark.client.internal.support.NoCallbacks;
 import io.tidemark.group.RebalanceMark;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
@@ -50,7 +49,7 @@ final class ConsumerGroup {
     private final CommittedPositions positions;
     private final RevokedRecords revoked = new RevokedRecords();
     private Set<String> topics = Set.of();
-    private ConsumerRebalanceListener listener = new NoCallbacks();
+    private ConsumerRebalanceListener listener = new ConsumerRebalanceListener() {};
     /** The generation in which the current assignment was received. It fences the commits of its positions. */
     private Membership membership = Membership.NONE;
 
@@ -148,19 +147,13 @@ final class ConsumerGroup {
     private void joinAgain() {
         final int number = ++join;
         final Set<String> subscribed = topics;
-        final RebalanceMark mark = rebalanceMark();
+        final RebalanceMark mark =
+                listener instanceof IncrementalRebalanceListener ? RebalanceMark.INCREMENTAL : RebalanceMark.NONE;
         // The listener may have unsubscribed.
         if (!subscribed.isEmpty()) {
             context.agent().execute(() -> member.join(number, subscribed, mark));
         }
         mustJoin = false;
-    }
-
-    private RebalanceMark rebalanceMark() {
-        if (listener instanceof NoCallbacks) {
-            return RebalanceMark.WHOLE_FIRST_SHARE;
-        }
-        return listener instanceof IncrementalRebalanceListener ? RebalanceMark.INCREMENTAL : RebalanceMark.NONE;
     }
 
     private void apply(GroupMember.Event event) {
