@@ -1,5 +1,6 @@
 package io.tidemark.backup.internal;
 
+import io.tidemark.client.OffsetAndTimestamp;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
 import java.util.List;
@@ -29,5 +30,13 @@ record Cut(
      * @param before the bounds of the log before the first end of the cut was taken
      * @param isConfirmed false if the offset may be below committed records
      */
-    record End(OffsetsCall.Offsets before, long offset, boolean isConfirmed) {}
+    record End(OffsetsCall.Offsets before, long offset, boolean isConfirmed) {
+        /** Returns whether the leader's log ends before the copy does, or has other records at the copy's end. */
+        boolean lacksRecordsOf(Copy copy) {
+            final OffsetAndTimestamp epochEnd = before.found();
+            final boolean hasDiverged =
+                    epochEnd != null && epochEnd.offset() < copy.endOffset() && before.start() < copy.endOffset();
+            return hasDiverged || offset < copy.endOffset();
+        }
+    }
 }

@@ -76,7 +76,16 @@ final class Cuts {
         final Map<PartitionBackup, Cut.End> ends = new HashMap<>();
         bounds.forEach((partition, before) -> {
             final Long offset = offsets.get(partition.name());
-            ends.put(partition, new Cut.End(before, offset == null ? before.end() : offset, offset != null));
+            final Cut.End end = new Cut.End(before, offset == null ? before.end() : offset, offset != null);
+            if (belowMinIsr.contains(partition.name())
+                    && !partition.copy().isBroken()
+                    && end.lacksRecordsOf(partition.copy())) {
+                // The leader may be stale (R17a), and a new copy of its log would replace the complete one.
+                partition.markBehind("its leader is below min ISR, and lacks copied records; start the missing"
+                        + " brokers, or lower the topic's min ISR if they are lost");
+            } else {
+                ends.put(partition, end);
+            }
         });
         return new Cut(timeMs, ends, belowMinIsr, commits, groupsProblem);
     }

@@ -1,7 +1,6 @@
 package io.tidemark.backup.internal;
 
 import io.tidemark.client.Client;
-import io.tidemark.client.OffsetAndTimestamp;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -75,7 +74,10 @@ final class Rounds {
     private boolean pass(Cut to, long deadlineNs, boolean isLast) throws InterruptedException {
         final List<Copier.Task> tasks = new ArrayList<>();
         to.ends().forEach((partition, end) -> {
-            checkContinued(partition, end);
+            // This finds an unclean election also in a partition that has nothing new to read.
+            if (end.isConfirmed() && end.lacksRecordsOf(partition.copy())) {
+                partition.markBroken(partition.copy(), PartitionBackup.RECORDS_LOST);
+            }
             if (!partition.copy().isBroken()) {
                 partition.raiseStart(partition.copy(), end.before().start());
                 tasks.add(new Copier.Task(partition, partition.copy(), end.offset()));
@@ -99,18 +101,6 @@ final class Rounds {
         // A further pass has little to read, so it is seldom overtaken again.
         overtaken.forEach(partition -> partition.markBehind("records were compacted or deleted during their copy"));
         return isReached && !overtaken.isEmpty() && !isLast;
-    }
-
-    /** Finds an unclean election also in a partition that has nothing new to read. */
-    private static void checkContinued(PartitionBackup partition, Cut.End end) {
-        final Copy copy = partition.copy();
-        final OffsetAndTimestamp epochEnd = end.before().found();
-        final boolean hasDiverged = epochEnd != null
-                && epochEnd.offset() < copy.endOffset()
-                && end.before().start() < copy.endOffset();
-        if (hasDiverged || (end.isConfirmed() && end.offset() < copy.endOffset())) {
-            partition.markBroken(copy, PartitionBackup.RECORDS_LOST);
-        }
     }
 
     /** Records which cuts the copies have reached. Returns whether all that can be read have reached this one. */

@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -169,6 +170,11 @@ class ChangingLogsTest extends OneBroker {
             electUnclean(large, "pair");
             // The log has the same end again, so there is nothing to read.
             large.fill("pair", "new", 10);
+            // Below min ISR, the leader may be stale instead, so the copy stays.
+            setMinIsrOfPair(large, 2);
+            assertTrue(round(writer).behind().get(0).reason().contains("below min ISR"));
+            assertFalse(renew(writer));
+            setMinIsrOfPair(large, 1);
             assertTrue(round(writer).behind().get(0).reason().contains("copied again"));
             assertTrue(renew(writer));
             final BackupDescription renewed = round(writer);
@@ -180,6 +186,13 @@ class ChangingLogsTest extends OneBroker {
             assertEquals(beforeLoss, store.restored(cluster, "pair", offline));
             assertEquals(large.dump("other"), store.restored(cluster, "other", offline));
         }
+    }
+
+    private static void setMinIsrOfPair(Cluster of, int minIsr) {
+        of.admin().alterTopic("pair", Map.of("min.isr", Integer.toString(minIsr)));
+        await(
+                "min ISR " + minIsr,
+                () -> of.admin().describeTopic("pair").partitions().get(0).isBelowMinIsr() == (minIsr > 1));
     }
 
     private static void createPair(Cluster of, List<Integer> replicas) {
