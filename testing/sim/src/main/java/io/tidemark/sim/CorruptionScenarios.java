@@ -197,13 +197,41 @@ final class CorruptionScenarios {
         followers.forEach(follower -> assertTrue(scenario.log(follower).end() <= 10));
 
         scenario.log(leader).mayBeSalvaged = true;
-        assertTrue(scenario.nemesis.salvageLastCopies());
+        assertTrue(scenario.nemesis.repairLastCopies());
         scenario.runFor(10 * SECOND_NS);
         Scenario.demand("I-17", scenario.log(leader).role.equals("NONE"), "the partition waits for consent");
         scenario.await("a reply", scenario.client.client().electUnclean(SimClient.TOPIC)::isDone);
         assertTrue(scenario.client.seekBack(0, 0));
         scenario.end();
         followers.forEach(follower -> assertEquals(end, scenario.log(follower).end()));
+    }
+
+    // L-04: two replicas have bit rot in different segments, and a reassignment removes the intact one. The first
+    // to find its corruption cannot copy past that of the other, but has kept its own log.
+    @Setup(minIsr = 1)
+    void shouldLoseNothingIfAStrayLogHasTheCorruptSegment(Scenario scenario) {
+        SimBroker first = scenario.leader();
+        SimBroker last = scenario.replica(0, first);
+        while (last.closedOffset(0, 1) <= 0) {
+            scenario.appendAtLeader(100);
+        }
+        scenario.commit(1);
+        long end = scenario.model().committedEnd();
+        scenario.await("all is read", () -> scenario.client.positionOf(0) == end);
+        List<Integer> both = List.of(first.id, last.id);
+        var unused = scenario.client.client().reassign(SimClient.TOPIC, 0, both);
+        scenario.await("the move", () -> scenario.record().assignment().equals(both));
+        long corrupt = last.closedOffset(0, 1);
+        scenario.corrupt(first, 0);
+        scenario.stepUntil("the failover", () -> scenario.leader() == last && !scenario.isInSync(first));
+        scenario.corrupt(last, corrupt);
+        scenario.runFor(10 * SECOND_NS);
+        assertTrue(scenario.log(first).end() <= corrupt);
+
+        scenario.end();
+        assertTrue(scenario.hasReached("corrupt segment replaced by a copy"));
+        assertEquals(-1, scenario.record().lossEpoch());
+        assertEquals(end, scenario.log(first).end());
     }
 
     /** Commits until the replica has a sealed segment. */

@@ -111,42 +111,9 @@ final class Nemesis {
         cluster.oracle().sometimes().reached(state);
     }
 
-    /**
-     * Kills each leader that has bit rot in the only copy of a batch, salvages its log as the manual says, and starts
-     * the broker. The partition then needs an unclean election (R7e). Returns whether there was such a leader.
-     */
-    boolean salvageLastCopies() {
-        boolean hasSalvaged = false;
-        for (SimBroker broker : cluster.brokers()) {
-            for (Mirror mirror : List.copyOf(cluster.oracle().mirrors(broker.id))) {
-                SeenBatch rotten = mirror.rotten;
-                if (rotten != null
-                        && mirror.mayBeSalvaged
-                        && mirror.role.equals("LEADER")
-                        && isOnlyCopy(mirror, rotten)) {
-                    cluster.world().trace().line("the operator salvages a log of broker " + broker.id);
-                    processes.kill(broker);
-                    broker.salvage(mirror.partition);
-                    cluster.oracle().model(mirror.partition).onSalvaged(rotten);
-                    // The log must open with all its other batches.
-                    mirror.rotten = null;
-                    processes.startWhenFree(broker);
-                    reached("only copy of a log salvaged");
-                    hasSalvaged = true;
-                }
-            }
-        }
-        return hasSalvaged;
-    }
-
-    private boolean isOnlyCopy(Mirror leader, SeenBatch batch) {
-        SeenRecord record = cluster.oracle().model(leader.partition).record;
-        return record != null
-                && record.isr().size() == 1
-                && record.assignment().stream()
-                        .filter(other -> other != leader.broker)
-                        .allMatch(other ->
-                                cluster.oracle().mirror(other, leader.partition).end() <= batch.base());
+    /** See {@link LastCopies#repair}. */
+    boolean repairLastCopies() {
+        return new LastCopies(cluster, processes).repair();
     }
 
     /** Ends all faults, starts every broker and disables further faults. */

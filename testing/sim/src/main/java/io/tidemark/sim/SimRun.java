@@ -269,7 +269,7 @@ final class SimRun {
             deleteRejectedTopic(cluster);
             if (cluster.oracle().admin().living().stream().anyMatch(SeenRecord::isHeld)) {
                 RestoreFaults.consent(cluster, nemesis);
-            } else if (!nemesis.salvageLastCopies() && needsUncleanElection(cluster)) {
+            } else if (!nemesis.repairLastCopies() && needsUncleanElection(cluster)) {
                 electUnclean(cluster);
             }
         }

@@ -9,10 +9,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.zip.CRC32C;
 
 /** Locates and corrupts batches in segment files, independently of the log implementation. */
 final class StoredBatches {
     private static final int LENGTH_AT = 8;
+    private static final int CRC_AT = 17;
+    private static final int CRC_END = 21;
     private static final int LAST_DELTA_AT = 23;
     private static final int HEADER_BYTES = 61;
     private static final int LENGTH_END = 12;
@@ -34,6 +37,21 @@ final class StoredBatches {
         }
         Collections.sort(bases);
         return bases;
+    }
+
+    /** Returns whether every batch of a segment has the right checksum. */
+    static boolean areIntact(ByteBuffer segment) {
+        int at = 0;
+        while (at + HEADER_BYTES <= segment.capacity() && segment.getInt(at + LENGTH_AT) > 0) {
+            int next = at + LENGTH_END + segment.getInt(at + LENGTH_AT);
+            CRC32C crc = new CRC32C();
+            crc.update(segment.slice(at + CRC_END, next - at - CRC_END));
+            if ((int) crc.getValue() != segment.getInt(at + CRC_AT)) {
+                return false;
+            }
+            at = next;
+        }
+        return true;
     }
 
     /** Changes a bit in the last byte of the batch that holds an offset. */
