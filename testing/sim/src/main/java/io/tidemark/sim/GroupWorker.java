@@ -3,11 +3,14 @@ package io.tidemark.sim;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.GroupPositions;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.SteppedClient;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /** A process whose consumer shares the topic with its group and commits what it has processed. */
@@ -20,6 +23,12 @@ final class GroupWorker extends SimProcess {
     private final GroupWorkload workload;
     private final Consumer consumer;
     private CompletableFuture<?> commit = CompletableFuture.completedFuture(true);
+
+    /** The offset of the last record that the worker has processed in each turn. */
+    private final Map<Turn, Long> lastOffsets = new HashMap<>();
+
+    /** The ownership of a partition between two rebalances. */
+    private record Turn(String memberId, int generation, int partition) {}
 
     GroupWorker(SimCluster cluster, SimMachine machine, String name, GroupWorkload workload) {
         super(cluster.world(), machine, name);
@@ -46,7 +55,7 @@ final class GroupWorker extends SimProcess {
     private void poll() {
         try {
             List<ConsumedRecord> records = consumer.poll(Duration.ZERO);
-            records.forEach(record -> workload.onProcessed(name, record));
+            records.forEach(this::process);
             if (commit.isDone() && !consumer.assignment().isEmpty() && (!records.isEmpty() || workload.isFinishing())) {
                 commit = consumer.commitAsync();
             }
@@ -54,5 +63,16 @@ final class GroupWorker extends SimProcess {
             workload.onFailure(name, failure);
         }
         run(POLL_NS, this::poll);
+    }
+
+    /** The consumer resets its position without an exception, so only its records show a reset. */
+    private void process(ConsumedRecord record) {
+        GroupPositions member = consumer.groupPositions();
+        Long last =
+                lastOffsets.put(new Turn(member.memberId(), member.generation(), record.partition()), record.offset());
+        if (last != null && record.offset() <= last) {
+            workload.onRepeated(name, record);
+        }
+        workload.onProcessed(name, record);
     }
 }

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Runs three workers that are paused and replaced at random, and a client that commits offsets and reads them back.
- * Checks G-01, G-02 and G-04 until an election declares a loss.
+ * Checks G-01, G-02, G-04 and G-07 until an election declares a loss.
  */
 final class GroupWorkload {
     private static final long SECOND_NS = 1_000_000_000L;
@@ -110,6 +110,13 @@ final class GroupWorkload {
         processed.put(record.partition(), Math.max(end, record.offset() + 1));
     }
 
+    void onRepeated(String worker, ConsumedRecord record) {
+        violate(
+                "G-07",
+                worker + " went back without a rebalance: partition=" + record.partition() + ", offset="
+                        + record.offset());
+    }
+
     void onFailure(String worker, TidemarkException failure) {
         // With the smallest batch limit, members that have yet to expire can make the group too large.
         if (!failure.reason().retriable()
@@ -125,6 +132,12 @@ final class GroupWorkload {
 
     /** Waits until the group has processed and committed everything. Producers must have stopped. */
     void finish() {
+        awaitCommits();
+        workers.forEach(GroupWorker::kill);
+    }
+
+    /** Like {@link #finish}, but the workers continue. */
+    void awaitCommits() {
         finishing = true;
         Map<Integer, Long> ends = new TreeMap<>();
         Map<Integer, Long> stored = new TreeMap<>();
@@ -153,7 +166,6 @@ final class GroupWorkload {
                                 + stored);
             }
         }
-        workers.forEach(GroupWorker::kill);
     }
 
     private CompletableFuture<GroupReply> ask(GroupRequest request) {

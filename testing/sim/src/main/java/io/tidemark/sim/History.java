@@ -147,6 +147,12 @@ final class History {
         standing.removeIf(isCovered);
     }
 
+    /** Returns what a consumer has read, except for the losses that it has reported. */
+    Stream<Delivery> deliveries(String consumer, int partition) {
+        return standing.stream()
+                .filter(delivery -> delivery.consumer.equals(consumer) && delivery.record.partition == partition);
+    }
+
     boolean hasReportedLoss() {
         return !retracted.isEmpty();
     }

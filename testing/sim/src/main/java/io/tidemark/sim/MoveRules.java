@@ -121,7 +121,7 @@ final class MoveRules {
         }
         if (oracle.repairs().isRolledBack() || oracle.repairs().isSplit()) {
             changes.forEach(store::record);
-            oracle.repairs().onChanged(store, before);
+            oracle.repairs().onChanged(store, before, changes);
             return;
         }
         String marker = store.text(CLUSTER_ID);

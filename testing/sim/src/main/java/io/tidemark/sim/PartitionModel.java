@@ -233,10 +233,14 @@ final class PartitionModel {
      * the log that loses the fewest records (R39), so it can undo an unclean election whose leader committed nothing.
      */
     boolean isRegained(Mirror mirror, long toOffset) {
-        return repairEpoch > lossEpoch
+        return isRepairedSinceLoss()
                 && mirror.batches.stream()
                         .filter(batch -> batch.next() > committedEnd() && batch.base() < toOffset)
                         .allMatch(batch -> lostBatches.stream().anyMatch(batch::isSameAs));
+    }
+
+    boolean isRepairedSinceLoss() {
+        return repairEpoch > lossEpoch;
     }
 
     /** The model keeps the batch, but no consumer has to read its records. */

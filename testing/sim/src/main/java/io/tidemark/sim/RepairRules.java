@@ -46,6 +46,9 @@ final class RepairRules {
     private boolean isSplit;
     private boolean hasSecondHistory;
 
+    /** The keys of the partition states that have had a leader and min ISR in a second history. */
+    private final Set<String> metMinIsr = new HashSet<>();
+
     /** The first violation during a split that a declared loss would explain. */
     private @Nullable SimViolation unexplained;
 
@@ -75,6 +78,11 @@ final class RepairRules {
     /** Returns whether a broker has served the older data of a restored store during this split (R17). */
     boolean hasSecondHistory() {
         return isSplit && hasSecondHistory;
+    }
+
+    /** Returns whether a leader of a second history could commit, and so give its readers final answers. */
+    boolean hasSecondHistoryAtMinIsr(String statePath) {
+        return metMinIsr.contains(statePath);
     }
 
     /** Call when all brokers have returned, and the topic under load has equal replicas. */
@@ -201,7 +209,10 @@ final class RepairRules {
     }
 
     /** Called after each change of a store that is rolled back or split. */
-    void onChanged(SimStore store, SimStore.State before) {
+    void onChanged(SimStore store, SimStore.State before, List<Change> changes) {
+        if (isRolledBack && !isRestoring && before == SimStore.State.OPEN) {
+            changes.forEach(this::onSecondHistory);
+        }
         // A broker that finds its own epochs repeated begins another repair (R41).
         isRolledBack |= store.state() == SimStore.State.IMPORTING;
         if (isRestoring || before != SimStore.State.IMPORTING || store.state() != SimStore.State.OPEN) {
@@ -230,6 +241,19 @@ final class RepairRules {
         oracle.models()
                 .values()
                 .forEach(model -> check(model, oracle.admin().stateOf(SimClient.TOPIC, model.partition)));
+    }
+
+    private void onSecondHistory(Change change) {
+        if (change instanceof Change.Put put && put.key().path().matches("/brokers/topics/.*/state")) {
+            SeenRecord state = SeenRecord.parse(put.entry().valueText());
+            // A restored ISR lists absent brokers until it shrinks.
+            long present = state.isr().stream()
+                    .filter(member -> oracle.registered().containsKey(member.broker()))
+                    .count();
+            if (state.leader().broker() >= 0 && present >= state.minIsr()) {
+                metMinIsr.add(put.key().path());
+            }
+        }
     }
 
     /** Even a repair that declares a loss must keep every record, if a member of the ISR was intact. */

@@ -251,11 +251,7 @@ final class RollbackRun {
         demand("C-10", kept.stream().noneMatch(record -> record.isLost), "a resumed history stays: " + topic);
         boolean needsStray = !lost.isEmpty() && powerFailures(before) == 0;
         demand("C-10", !needsStray || cluster.await(10 * SECOND_NS, topic::hasStray), "a stray log of " + topic);
-        boolean isDeclared = topic.state().lossEpoch() >= 0;
-        demand(
-                "I-17",
-                isDeclared || rules.hasSecondHistory() || !topic.history.hasReportedLoss(),
-                "no loss is reported in " + topic);
+        topic.checkReportedLoss();
     }
 
     private void bringBack() {

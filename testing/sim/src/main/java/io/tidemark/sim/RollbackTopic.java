@@ -172,6 +172,13 @@ final class RollbackTopic {
                 .toList();
     }
 
+    /** A consumer may have gone back only for a declared loss, or for a second history that met min ISR (R17). */
+    void checkReportedLoss() {
+        boolean hasReason =
+                state().lossEpoch() >= 0 || cluster.oracle().repairs().hasSecondHistoryAtMinIsr(statePath());
+        demand("I-17", hasReason || !history.hasReportedLoss(), "no loss is reported in " + this);
+    }
+
     /** A consumer cannot find a loss if the last lost record that it has read is of an epoch with two leaders (R39). */
     private static boolean isTold(List<History.Delivery> unreported, List<SeenBatch> batches) {
         return unreported.isEmpty()

@@ -42,6 +42,7 @@ final class Scenarios {
             SilenceScenarios.class,
             SnapshotScenarios.class,
             SplitScenarios.class,
+            StaleLeaderScenarios.class,
             StallScenarios.class,
             TransactionScenarios.class,
             PinnedSpaceScenarios.class);

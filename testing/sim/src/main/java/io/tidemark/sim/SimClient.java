@@ -231,11 +231,7 @@ final class SimClient extends SimProcess {
         } catch (RecordsLostException lost) {
             onLossReported(lost);
         } catch (OffsetOutOfRangeException outOfRange) {
-            // The leader of a second history may have a shorter log in the same epoch (R17).
-            if (!cluster.oracle().repairs().hasSecondHistory()) {
-                throw new SimViolation("I-11", "a consumer is out of range: " + outOfRange.getMessage(), outOfRange);
-            }
-            seek(outOfRange.partition(), positionOf(outOfRange.partition()));
+            onOutOfRange(outOfRange);
         } catch (TidemarkException failure) {
             // The store may lack a new topic until the broker that knows it returns (R41).
             if (failure.reason() == ErrorCode.UNKNOWN_TOPIC && !topic.equals(TOPIC)) {
@@ -287,6 +283,15 @@ final class SimClient extends SimProcess {
         if (positionOf(partition) > fromOffset) {
             unreportedLosses.merge(partition, fromOffset, Math::min);
         }
+    }
+
+    /** Reads the log again, as {@code OffsetReset.EARLIEST} does. {@link RollbackTopic} checks the reason later. */
+    private void onOutOfRange(OffsetOutOfRangeException outOfRange) {
+        if (!cluster.oracle().repairs().hasSecondHistory()) {
+            throw new SimViolation("I-11", "a consumer is out of range: " + outOfRange.getMessage(), outOfRange);
+        }
+        history.onLossReported(name, outOfRange.partition(), outOfRange.logStartOffset());
+        seek(outOfRange.partition(), outOfRange.logStartOffset());
     }
 
     private void onLossReported(RecordsLostException lost) {
@@ -341,6 +346,9 @@ final class SimClient extends SimProcess {
         PartitionModel model = cluster.oracle().model(partition);
         if (model.idAt(offset) == id) {
             history.onRead(partition, offset, id);
+            if (unreportedLosses.containsKey(partition) && hasOnlyRegainedRecords(model)) {
+                unreportedLosses.remove(partition);
+            }
             if (unreportedLosses.containsKey(partition) && offset >= unreportedLosses.get(partition)) {
                 throw new SimViolation(
                         "I-17",
@@ -348,6 +356,13 @@ final class SimClient extends SimProcess {
                                 + unreportedLosses.get(partition) + ", partition=" + partition);
             }
         }
+    }
+
+    /** A repair can undo an unclean election (R39). A consumer that was not told until then has lost nothing. */
+    private boolean hasOnlyRegainedRecords(PartitionModel model) {
+        return model.isRepairedSinceLoss()
+                && history.deliveries(name, model.partition)
+                        .allMatch(read -> model.idAt(read.offset()) == read.record().id);
     }
 
     long positionOf(int partition) {

@@ -58,15 +58,8 @@ final class TransactionReader extends SimProcess {
         try {
             consumer.poll(Duration.ZERO).forEach(onRecord);
         } catch (TidemarkException failure) {
-            boolean isBeyondLeader =
-                    failure.reason() == ErrorCode.RECORDS_LOST || failure.reason() == ErrorCode.OFFSET_OUT_OF_RANGE;
-            if (isBeyondLeader && workload.cluster.oracle().repairs().hasSecondHistory()) {
-                // The repair may still keep these records (R17), so the reader asks again.
-                for (TopicPartition each : partitions()) {
-                    consumer.seek(each.topic(), each.partition(), consumer.position(each.topic(), each.partition()));
-                }
-            } else if (failure.reason() != ErrorCode.CORRUPT_BATCH) {
-                // Corrupt frames and bit rot are reported until they are repaired.
+            // Corrupt frames and bit rot are reported until they are repaired. Any other failure stops the reader.
+            if (failure.reason() != ErrorCode.CORRUPT_BATCH) {
                 workload.report(new SimViolation("T-03", name + " failed: " + failure.getMessage(), failure));
             }
         }

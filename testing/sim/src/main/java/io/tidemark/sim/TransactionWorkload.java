@@ -64,11 +64,15 @@ final class TransactionWorkload {
         TransactionWorkload workload = new TransactionWorkload(cluster);
         SplittableRandom random = new SplittableRandom(seed ^ 0x5eed07a0L);
         for (int i = 0; i < WORKERS; i++) {
-            workload.workers.add(new TransactionWorker(workload, "copier" + i, random));
+            workload.addWorker(random);
         }
         workload.writers = new TransactionWriters(workload, random);
         workload.step(random);
         return workload;
+    }
+
+    void addWorker(SplittableRandom random) {
+        workers.add(new TransactionWorker(this, "copier" + workers.size(), random));
     }
 
     static TopicPartition output(int partition) {
@@ -130,7 +134,8 @@ final class TransactionWorkload {
         reached(cluster.hasDeclaredLoss() ? "transactions after a declared loss" : "transactions checked");
     }
 
-    private void awaitOffsets() {
+    /** Waits until the workers have committed the end of each partition. */
+    void awaitOffsets() {
         Map<Integer, Long> ends = new TreeMap<>();
         cluster.oracle().models().forEach((partition, model) -> ends.put(partition, model.committedEnd()));
         ends.values().removeIf(end -> end == 0);

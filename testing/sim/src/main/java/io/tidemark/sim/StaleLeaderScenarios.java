@@ -1,0 +1,79 @@
+package io.tidemark.sim;
+
+import static io.tidemark.sim.Scenario.SECOND_NS;
+import static io.tidemark.sim.Scenario.demand;
+
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * R17: a broker crashes after the store's backup, and starts first after the restore. It then leads alone, with a log
+ * that ends before the readers' positions. The repair keeps every record, so no reader may go back.
+ */
+final class StaleLeaderScenarios {
+    // T-02: the copier's last record has the epoch in which the stale broker leads, so its position is out of range.
+    void shouldCopyOnceIfAStaleFormerLeaderStartsFirst(Scenario scenario) {
+        TransactionWorkload workload = new TransactionWorkload(scenario.cluster);
+        // The reader of the copies would fail before the copier does.
+        workload.reader.pause(40 * SECOND_NS);
+        copy(scenario, workload, scenario.leader());
+    }
+
+    // T-02, T-03: the stale broker ends the epoch of a reader's last record earlier, so that record seems lost.
+    void shouldCopyOnceIfAStaleFormerFollowerStartsFirst(Scenario scenario) {
+        copy(scenario, new TransactionWorkload(scenario.cluster), scenario.replica(0, scenario.leader()));
+    }
+
+    void shouldRewindNoGroupIfAStaleBrokerStartsFirst(Scenario scenario) {
+        GroupWorkload group = new GroupWorkload(scenario.cluster, Scenario.SEED);
+        group.replaceWorkers();
+        RollbackTopic topic = startFirst(scenario, scenario.leader(), group::awaitCommits);
+        group.finish();
+        topic.checkReportedLoss();
+    }
+
+    void shouldReportNoLossIfAStaleBrokerStartsFirst(Scenario scenario) {
+        Runnable awaitReader = () -> scenario.await(
+                "all is read",
+                () -> scenario.client.positionOf(0) == scenario.model().committedEnd());
+        startFirst(scenario, scenario.replica(0, scenario.leader()), awaitReader)
+                .checkReportedLoss();
+    }
+
+    private static void copy(Scenario scenario, TransactionWorkload workload, SimBroker stale) {
+        workload.addWorker(new SplittableRandom(Scenario.SEED));
+        RollbackTopic topic = startFirst(scenario, stale, workload::awaitOffsets);
+        workload.finish();
+        topic.checkReportedLoss();
+    }
+
+    /** Returns once the store is repaired and all brokers are in sync. */
+    private static RollbackTopic startFirst(Scenario scenario, SimBroker stale, Runnable awaitReaders) {
+        SimCluster cluster = scenario.cluster;
+        RollbackTopic topic = RollbackTopic.underLoad(cluster);
+        scenario.commit(20);
+        awaitReaders.run();
+        scenario.runFor(2 * SECOND_NS);
+        StoreBackup backup = StoreBackup.of(cluster);
+        scenario.kill(stale);
+        scenario.awaitInSync(stale, false);
+        scenario.commit(10);
+        awaitReaders.run();
+
+        List<SimBroker> others = List.of(scenario.replica(0, stale), scenario.replica(1, stale));
+        others.forEach(scenario::kill);
+        cluster.oracle().repairs().beginSplit();
+        RestoreScenarios.restoreRunningCluster(scenario, backup);
+        scenario.start(stale);
+        scenario.await("the stale leader", () -> topic.state().isr().size() == 1);
+        scenario.runFor(4 * SECOND_NS);
+        others.forEach(scenario::start);
+        RestoreScenarios.awaitRepair(scenario);
+
+        scenario.await("a full ISR of " + topic, topic::isSettled);
+        demand("C-10", !cluster.hasDeclaredLoss(), "the repair keeps every record");
+        cluster.oracle().repairs().endSplit();
+        topic.commit();
+        return topic;
+    }
+}
