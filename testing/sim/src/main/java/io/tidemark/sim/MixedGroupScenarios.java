@@ -36,6 +36,23 @@ final class MixedGroupScenarios {
         restartBrokers(scenario, new MixedGroupWorkload(scenario.cluster, 3, Mix.MOSTLY_INCREMENTAL));
     }
 
+    // G-05: the coordinator may remove a paused member after a session on its own clock, and no earlier.
+    @Setup(partitions = 6)
+    void shouldGiveAPartitionOneOwnerIfTheCoordinatorsClockIsFast(Scenario scenario) {
+        MixedGroupWorkload workload = new MixedGroupWorkload(scenario.cluster, 3, Mix.MOSTLY_INCREMENTAL);
+        workload.settle();
+        SimMachine host = coordinator(scenario, ask(scenario, new GroupRequest.Describe(MixedMember.GROUP))).machine;
+        SimScheduler scheduler = scenario.cluster.world().scheduler();
+        for (int turn = 0; turn < 2 * MixedGroupWorkload.MEMBERS; turn++) {
+            host.rateClock(turn % 2 == 0 ? 2 : 4, scheduler.nowNs());
+            workload.pauseMember(turn / 2, 3 * SECOND_NS);
+            scenario.runFor(3 * SECOND_NS);
+            host.rateClock(1, scheduler.nowNs());
+            workload.settle();
+        }
+        workload.finish();
+    }
+
     private static void restartBrokers(Scenario scenario, MixedGroupWorkload workload) {
         for (SimBroker broker : scenario.cluster.brokers()) {
             scenario.runFor(5 * SECOND_NS);

@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
  * until an election declares a loss.
  */
 final class MixedGroupWorkload {
-    private static final int MEMBERS = 3;
+    static final int MEMBERS = 3;
     private static final int STEPS_MAX = 60;
 
     /** Who shares the group with members of the consumer protocol. Native and cooperative members cannot share one. */
@@ -94,11 +94,20 @@ final class MixedGroupWorkload {
         }
     }
 
-    /** Waits until the members have equal shares of all partitions, and then until they have expired. */
-    void finish() {
+    /** Ends the random changes, and waits until the members have equal shares of all partitions. */
+    void settle() {
         steps = STEPS_MAX;
         cluster.await(30 * SECOND_NS, this::isSettled);
         demand("G-04", isSettled(), "the mixed group settles: " + members);
+    }
+
+    void pauseMember(int index, long forNs) {
+        members.get(index).pause(forNs);
+    }
+
+    /** Waits until the group has settled, and then until its members have expired. */
+    void finish() {
+        settle();
         members.forEach(MixedMember::kill);
         cluster.runFor(2 * MixedMember.SESSION.toNanos());
     }

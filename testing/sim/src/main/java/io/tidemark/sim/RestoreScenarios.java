@@ -3,6 +3,7 @@ package io.tidemark.sim;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
 
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -146,6 +147,81 @@ final class RestoreScenarios {
                 });
         scenario.end();
         demand("C-10", map.state().lossEpoch() < 0, "no loss is declared");
+    }
+
+    // K-08: only a copy of a directory whose checkpoint is above the store's may start a further repair.
+    void shouldNotRepairAgainForAnOlderCopyOfADirectory(Scenario scenario) {
+        restoreRunningCluster(scenario, backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1")));
+        awaitRepair(scenario);
+        scenario.commit(5);
+        scenario.awaitIsrSize(3);
+        scenario.runFor(SECOND_NS);
+        SimBroker replaced = scenario.replica(0, scenario.leader());
+        Path older = replaced.backUp();
+        scenario.alter("retention.ms", "987654321");
+        scenario.runFor(SECOND_NS);
+
+        scenario.kill(replaced);
+        scenario.cluster.oracle().onDirectoryReplaced(replaced);
+        replaced.restore(older);
+        scenario.awaitUnregistered(replaced);
+        scenario.restart(replaced);
+    }
+
+    // I-08: a repair undoes an unclean election, and chooses a log with an uncommitted tail. Its broker keeps the high
+    // watermark that it has stored, but the tail needs a commit.
+    void shouldRegainOnlyCommittedRecordsIfARepairUndoesAnUncleanElection(Scenario scenario) {
+        SimBroker longest = scenario.leader();
+        SimBroker shorter = scenario.replica(0, longest);
+        SimBroker unclean = scenario.replica(1, longest);
+        scenario.commit(5);
+        scenario.kill(unclean);
+        scenario.awaitInSync(unclean, false);
+        scenario.commit(5);
+        // The brokers checkpoint their high watermarks.
+        scenario.runFor(6 * SECOND_NS);
+        StoreBackup backup = StoreBackup.of(scenario.cluster);
+        scenario.kill(shorter);
+        scenario.appendAtLeader();
+        scenario.kill(longest);
+        scenario.restart(unclean);
+        scenario.awaitUnregistered(longest);
+        scenario.awaitUnregistered(shorter);
+        scenario.await("a reply", scenario.client.client().electUnclean(SimClient.TOPIC)::isDone);
+        scenario.await("the loss", () -> scenario.model().committedEnd() == 5);
+
+        restoreRunningCluster(scenario, backup);
+        awaitReason(scenario, unclean, "waits for brokers");
+        List.of(longest, shorter).forEach(scenario::start);
+        awaitRepair(scenario);
+        scenario.awaitLeader(longest);
+        demand("C-10", scenario.model().committedEnd() >= 10, "the repair keeps the discarded records");
+    }
+
+    // I-17: the new leader has committed other records, so the repair confirms the unclean election. The consumer
+    // returns only after the repair.
+    @Setup(brokers = 2, replicationFactor = 2, minIsr = 1)
+    void shouldReportALossThatARepairDoesNotUndo(Scenario scenario) {
+        SimBroker first = scenario.leader();
+        SimBroker unclean = scenario.replica(0, first);
+        SimClient reader = scenario.cluster.addClient();
+        reader.open();
+        scenario.commit(5);
+        scenario.kill(unclean);
+        scenario.commit(5);
+        scenario.await("all is read", () -> reader.positionOf(0) == 10);
+        reader.pause(60 * SECOND_NS);
+        scenario.kill(first);
+        scenario.restart(unclean);
+        scenario.awaitUnregistered(first);
+        scenario.await("a reply", scenario.client.client().electUnclean(SimClient.TOPIC)::isDone);
+        scenario.restart(first);
+        scenario.awaitInSync(first, true);
+        scenario.commit(5);
+
+        restoreRunningCluster(scenario, backUpBefore(scenario, () -> scenario.alter("retention.ms", "-1")));
+        awaitRepair(scenario);
+        reader.resume();
     }
 
     /** The broker misses some writes, and is outside every ISR of the backup. It returns for the repair. */

@@ -65,6 +65,29 @@ final class RetentionScenarios {
         demand("L-11", bulk.state().leaderEpoch() == epoch, "the leader stays");
     }
 
+    // D-15: the leader appends a record and loses power between two checks. The record ages from then: not from the
+    // next election, and not from the earlier record in its segment.
+    void shouldAgeARecordThatWasAppendedJustBeforeACrash(Scenario scenario) {
+        RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
+        BrokerLimits limits = BrokerLimits.ofAge(10_000);
+        scenario.cluster.brokers().forEach(broker -> limit(scenario, bulk, broker, limits));
+        SimBroker failed = bulk.leader();
+        bulk.commit(1);
+        scenario.runFor(4 * SECOND_NS);
+        bulk.send();
+        scenario.stepUntil("the commit", () -> bulk.logEnd() == 2);
+        scenario.powerOff(failed);
+        scenario.awaitUnregistered(failed);
+        scenario.restart(failed);
+
+        // A broker applies retention when it starts, so each restart shows whether it would delete the records.
+        SimBroker follower = scenario.replica(0, failed, bulk.leader());
+        for (int i = 0; i < 10 && bulk.logStart(follower) == 0; i++) {
+            limit(scenario, bulk, follower, limits);
+        }
+        demand("L-13", bulk.logStart(follower) == 2, "the records have expired");
+    }
+
     // D-15: two brokers get a short default while the third is down, so they never see its own.
     void shouldKeepTheRecordsOfABrokerWithAnUnknownDefault(Scenario scenario) {
         RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);

@@ -174,7 +174,7 @@ final class RetentionWorkload extends SimProcess {
         }
     }
 
-    private void send() {
+    void send() {
         long sentMs = rules.nowMs();
         writes++;
         pending++;
