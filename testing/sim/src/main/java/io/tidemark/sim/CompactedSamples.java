@@ -22,7 +22,7 @@ final class CompactedSamples {
     private static final Pattern COMPACTED = Pattern.compile("\"cleanup\\.policy\":\"[^\"]*compact");
     private static final Pattern RISKS = Pattern.compile("may be lost: ([^;]*);");
     private static final Pattern TAIL = Pattern.compile("broker (\\d+) has \\d+ records from offset (\\d+)"
-            + " that (?:are|may be) committed, and that the chosen log lacks");
+            + " that (?:cannot be compared with .*|(?:are|may be) committed, and that the chosen log lacks)");
 
     private final SimCluster cluster;
     private final String log;
