@@ -4,6 +4,7 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.GroupPositions;
+import io.tidemark.client.IncrementalRebalanceListener;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.SteppedClient;
@@ -30,7 +31,7 @@ final class GroupWorker extends SimProcess {
     /** The ownership of a partition between two rebalances. */
     private record Turn(String memberId, int generation, int partition) {}
 
-    GroupWorker(SimCluster cluster, SimMachine machine, String name, GroupWorkload workload) {
+    GroupWorker(SimCluster cluster, SimMachine machine, String name, GroupWorkload workload, boolean isPlain) {
         super(cluster.world(), machine, name);
         this.cluster = cluster;
         this.workload = workload;
@@ -43,7 +44,11 @@ final class GroupWorker extends SimProcess {
                 .sessionTimeout(Duration.ofSeconds(3))
                 .maxPollInterval(Duration.ofSeconds(6))
                 .build());
-        consumer.subscribe(SimClient.TOPIC);
+        if (isPlain) {
+            consumer.subscribe(SimClient.TOPIC);
+        } else {
+            consumer.subscribe(List.of(SimClient.TOPIC), new IncrementalRebalanceListener() {});
+        }
         run(POLL_NS, this::poll);
     }
 

@@ -57,8 +57,9 @@ final class GroupWorkload {
     /** Workers share the machines of the other clients, and so their network faults. */
     private GroupWorker newWorker() {
         started++;
-        return new GroupWorker(
-                cluster, cluster.clients().get(started % cluster.clientCount()).machine, "worker" + started, this);
+        SimMachine machine = cluster.clients().get(started % cluster.clientCount()).machine;
+        // One plain worker makes the whole group classic.
+        return new GroupWorker(cluster, machine, "worker" + started, this, random.nextInt(4) == 0);
     }
 
     private void step() {

@@ -7,6 +7,7 @@ import static io.tidemark.sim.Scenario.demand;
 
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IncrementalRebalanceListener;
 import io.tidemark.group.ConsumerProtocol;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.sim.MixedGroupWorkload.Mix;
@@ -118,7 +119,7 @@ final class MixedGroupScenarios {
         Consumer added = scenario.client
                 .client()
                 .consumer(ConsumerConfig.builder().groupId(MixedMember.GROUP).build());
-        added.subscribe(SimClient.TOPIC);
+        added.subscribe(List.of(SimClient.TOPIC), new IncrementalRebalanceListener() {});
         members.add(added);
         BooleanSupplier haveShares = () -> {
             members.forEach(member -> member.poll(Duration.ZERO));

@@ -4,6 +4,7 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.GroupPositions;
+import io.tidemark.client.IncrementalRebalanceListener;
 import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.ProducerFencedException;
@@ -40,7 +41,11 @@ final class TransactionWorker extends TransactionClient {
                 .sessionTimeout(Duration.ofSeconds(3))
                 .maxPollInterval(Duration.ofSeconds(6))
                 .build());
-        consumer.subscribe(SimClient.TOPIC);
+        if (random.nextInt(4) == 0) {
+            consumer.subscribe(SimClient.TOPIC);
+        } else {
+            consumer.subscribe(List.of(SimClient.TOPIC), new IncrementalRebalanceListener() {});
+        }
         run(POLL_NS, this::poll);
     }
 
