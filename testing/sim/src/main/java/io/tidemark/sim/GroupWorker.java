@@ -3,12 +3,14 @@ package io.tidemark.sim;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
-import io.tidemark.client.GroupPositions;
+import io.tidemark.client.ConsumerRebalanceListener;
 import io.tidemark.client.IncrementalRebalanceListener;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.SteppedClient;
+import io.tidemark.log.TopicPartition;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,11 +27,17 @@ final class GroupWorker extends SimProcess {
     private final Consumer consumer;
     private CompletableFuture<?> commit = CompletableFuture.completedFuture(true);
 
-    /** The offset of the last record that the worker has processed in each turn. */
-    private final Map<Turn, Long> lastOffsets = new HashMap<>();
+    /** By partition, the offset of the last record that the worker has processed since its last rebalance. */
+    private final Map<Integer, Long> lastOffsets = new HashMap<>();
 
-    /** The ownership of a partition between two rebalances. */
-    private record Turn(String memberId, int generation, int partition) {}
+    private class Callbacks implements ConsumerRebalanceListener {
+        @Override
+        public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+            lastOffsets.clear();
+        }
+    }
+
+    private final class IncrementalCallbacks extends Callbacks implements IncrementalRebalanceListener {}
 
     GroupWorker(SimCluster cluster, SimMachine machine, String name, GroupWorkload workload, boolean isPlain) {
         super(cluster.world(), machine, name);
@@ -44,11 +52,7 @@ final class GroupWorker extends SimProcess {
                 .sessionTimeout(Duration.ofSeconds(3))
                 .maxPollInterval(Duration.ofSeconds(6))
                 .build());
-        if (isPlain) {
-            consumer.subscribe(SimClient.TOPIC);
-        } else {
-            consumer.subscribe(List.of(SimClient.TOPIC), new IncrementalRebalanceListener() {});
-        }
+        consumer.subscribe(List.of(SimClient.TOPIC), isPlain ? new Callbacks() : new IncrementalCallbacks());
         run(POLL_NS, this::poll);
     }
 
@@ -72,9 +76,7 @@ final class GroupWorker extends SimProcess {
 
     /** The consumer resets its position without an exception, so only its records show a reset. */
     private void process(ConsumedRecord record) {
-        GroupPositions member = consumer.groupPositions();
-        Long last =
-                lastOffsets.put(new Turn(member.memberId(), member.generation(), record.partition()), record.offset());
+        Long last = lastOffsets.put(record.partition(), record.offset());
         if (last != null && record.offset() <= last) {
             workload.onRepeated(name, record);
         }
