@@ -47,6 +47,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NanoClock;
@@ -223,7 +224,8 @@ final class BrokerLifecycle {
             }
         });
         kafkaThread = startAgent(threadName("kafka"), listener, new ParkIdle(count -> listener.park()), errors);
-        conductor.advertiseKafka(await(listener.endpoint(), deadlineNs, "the Kafka listener did not start in time"));
+        conductor.advertiseKafka(
+                await(listener.endpoint(), deadlineNs, () -> "the Kafka listener did not start in time"));
     }
 
     Optional<Endpoint> kafkaEndpoint() {
@@ -514,7 +516,7 @@ final class BrokerLifecycle {
             }
         });
         laneThreads.add(startAgent(threadName("lane-" + number), agent, idle, errors));
-        await(address, deadlineNs, "lane " + number + " did not start in time");
+        await(address, deadlineNs, () -> "lane " + number + " did not start in time");
     }
 
     private void awaitStarted(ConductorAgent started, long deadlineNs) {
@@ -523,27 +525,30 @@ final class BrokerLifecycle {
         CompletableFuture<?> joined = embedded.allJoined();
         if (!joined.isDone() && !config.isGiven(BrokerSetting.START_TIMEOUT)) {
             // A marker may lead to the ensemble of a live move, whose other hosts can start much later.
+            Duration limit = EnsembleWaits.startTimeout(config);
             await(
                     CompletableFuture.anyOf(registered, joined),
-                    nanoClock.nanoTime() + EnsembleWaits.startTimeout(config).toNanos(),
-                    "broker could not register in time: brokerId=" + config.brokerId());
+                    nanoClock.nanoTime() + limit.toNanos(),
+                    () -> timeoutMessage(started, limit));
             untilNs = nanoClock.nanoTime() + config.startTimeout().toNanos();
         }
         if (PortProbe.fitsIn(config.startTimeout())
                 && config.coordinationSecurity().tls().isEmpty()) {
             probeIfLate(registered);
         }
-        await(
-                registered,
-                untilNs,
-                "broker could not register in time: brokerId=" + config.brokerId() + ", coordination="
-                        + withoutUserInfo(config.coordination()) + ", waited=" + config.startTimeout()
-                        + "; check that the coordination service is up and can be reached from here");
+        await(registered, untilNs, () -> timeoutMessage(started, config.startTimeout()));
+    }
+
+    private String timeoutMessage(ConductorAgent conductor, Duration waited) {
+        return conductor
+                .startStep()
+                .timeoutMessage("brokerId=" + config.brokerId() + ", coordination="
+                        + withoutUserInfo(config.coordination()) + ", waited=" + waited);
     }
 
     private void probeIfLate(Future<?> registered) {
         try {
-            await(registered, nanoClock.nanoTime() + PortProbe.DELAY.toNanos(), "");
+            await(registered, nanoClock.nanoTime() + PortProbe.DELAY.toNanos(), () -> "");
         } catch (BrokerStartException failed) {
             if (!(failed.getCause() instanceof TimeoutException)) {
                 throw failed;
@@ -554,13 +559,13 @@ final class BrokerLifecycle {
         }
     }
 
-    private <T> T await(Future<T> future, long deadlineNs, String timeoutText) {
+    private <T> T await(Future<T> future, long deadlineNs, Supplier<String> timeoutText) {
         try {
             return get(future, Math.max(1, deadlineNs - nanoClock.nanoTime()));
         } catch (TimeoutException late) {
             BrokerAgents current = agents;
             String last = current == null ? "" : current.conductor().lastFailure();
-            throw new BrokerStartException(timeoutText + (last.isEmpty() ? "" : "; last failure: " + last), late);
+            throw new BrokerStartException(timeoutText.get() + (last.isEmpty() ? "" : "; last failure: " + last), late);
         } catch (ExecutionException failed) {
             Throwable cause = failed.getCause() == null ? failed : failed.getCause();
             String text = cause instanceof TransportException || cause instanceof IllegalStateException

@@ -49,6 +49,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     /** Created by {@link #onStart}, because its transport must be opened on the agent's thread. */
     private @Nullable ControlPlane plane;
 
+    private volatile StartStep startStep = StartStep.REGISTER;
     private boolean hasJoined;
     private boolean isFailed;
     private boolean isFailureLogged;
@@ -97,6 +98,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     /** Completes when the broker has its roles, or waits for a repair; fails if it cannot join the cluster. */
     public CompletionStage<Void> started() {
         return started;
+    }
+
+    /** Returns what {@link #started} waits for. Thread-safe. */
+    public StartStep startStep() {
+        return startStep;
     }
 
     /** Returns whether the broker has caught up since its start. */
@@ -158,7 +164,10 @@ public final class ConductorAgent implements Agent, ConductorProxy {
             fail("the conductor's command queue was full: capacity=" + ConductorQueue.CAPACITY, null);
         }
         count += current.tick();
-        if (!hasJoined && current.isReady()) {
+        if (!hasJoined) {
+            startStep = current.startStep();
+        }
+        if (!hasJoined && startStep == StartStep.DONE) {
             hasJoined = true;
             state.view().publish();
             // A broker without replicas is ready when its start returns.

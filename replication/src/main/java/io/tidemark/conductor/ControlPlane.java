@@ -214,13 +214,21 @@ final class ControlPlane
         transport.park(isBusy ? PARK_BUSY_NS : Math.min(PARK_NS, silence.parkMaxNs()));
     }
 
-    /** Returns whether the broker is registered, knows the cluster and has its roles. */
-    boolean isReady() {
-        return state.view().areTopicsKnown()
-                && state.view().areBrokersKnown()
-                && rollbacks.hasWritten()
-                && session.registration() != null
-                && roles.isSettled();
+    /** Returns the first step that is missing until the broker is registered, knows the cluster and has its roles. */
+    StartStep startStep() {
+        if (session.registration() == null) {
+            return session.hasRegistered() ? StartStep.REGISTER_AGAIN : StartStep.REGISTER;
+        }
+        if (!state.view().areBrokersKnown()) {
+            return StartStep.READ_BROKERS;
+        }
+        if (!state.view().areTopicsKnown()) {
+            return StartStep.READ_TOPICS;
+        }
+        if (!rollbacks.hasWritten()) {
+            return StartStep.WRITE_CHECKPOINT;
+        }
+        return roles.isSettled() ? StartStep.DONE : StartStep.OPEN_LOGS;
     }
 
     /** Returns false after a permanent failure, and after the handover of a controlled shutdown. */

@@ -6,10 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.metadata.MetadataKeys;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -130,6 +134,28 @@ class BrokerStartTest {
     }
 
     @Test
+    @Tag("slow")
+    void shouldNameTheStepThatARegisteredBrokerWaitsFor() {
+        InvocationHandler withoutCheckpoints = (proxy, method, arguments) -> arguments != null
+                        && arguments[0] instanceof Txn txn
+                        && touches(txn, MetadataKeys.brokerCheckpoint(1))
+                        && !touches(txn, MetadataKeys.brokerIncarnation(1))
+                ? new CompletableFuture<>()
+                : method.invoke(client, arguments);
+        Coordination slow = (Coordination) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Coordination.class}, withoutCheckpoints);
+        BrokerConfig config = config(1).startTimeout(Duration.ofSeconds(4)).build();
+
+        String text = String.valueOf(assertThrows(
+                        BrokerStartException.class,
+                        () -> Broker.start(config, slow).close())
+                .getMessage());
+
+        assertTrue(text.startsWith("broker could not write its checkpoint to the coordination store in time"), text);
+        assertTrue(text.contains("raise start.timeout.ms"), text);
+    }
+
+    @Test
     void shouldReportThatTheIdIsInUse() {
         try (Broker running = Broker.start(config(1).build(), client)) {
             String text = rejection(config(1).dataDirectory(root.resolve("other-folder")));
@@ -169,6 +195,10 @@ class BrokerStartTest {
         try (Broker broker = Broker.start(config(1).build(), client)) {
             assertEquals(1, broker.brokerId());
         }
+    }
+
+    private static boolean touches(Txn txn, Key key) {
+        return txn.ops().stream().anyMatch(op -> op.key().equals(key));
     }
 
     private String rejection(BrokerConfig.Builder config) {

@@ -182,6 +182,11 @@ public final class BrokerSession {
         return state;
     }
 
+    /** Returns whether this process has ever been registered. */
+    public boolean hasRegistered() {
+        return hasRegistered;
+    }
+
     /** Returns the registration, or null unless {@link State#REGISTERED}. */
     @Nullable
     public Registration registration() {
