@@ -15,12 +15,16 @@ import java.util.stream.Stream;
 /**
  * Says why no leader can be elected for a partition, and what ends the outage. It follows the rules of {@link
  * LogComparison}.
+ *
+ * <p>It advises an unclean election only if every replica runs and has reported its log. After a restart of the whole
+ * cluster, for example, the first broker may lack committed records that the next one has. Nobody knows whether a
+ * stopped broker returns, so the reason then refers to the manual for the case that it does not.
  */
 public final class OfflineReason {
     private static final String WAIT = "leader.election.wait.time.ms";
-    /** Restoring the files does not make a lost entry electable again. */
-    private static final String ADVICE_AFTER_LOSS = "; restore or salvage those logs if they are corrupt or missing,"
-            + " then accept a possible loss with 'tidemark topic elect-unclean'";
+    private static final String ELECTION = "accept a possible loss with 'tidemark topic elect-unclean'";
+    private static final String IF_GONE =
+            ". If a broker is gone for good, see 'Offline partitions' in docs/operations/troubleshooting.md";
 
     private static final LogEnd ASSUMED = new LogEnd(0, 1);
 
@@ -60,10 +64,7 @@ public final class OfflineReason {
 
     String text(String topic) {
         if (state.repair().isHeld()) {
-            String election =
-                    ", or accept a possible loss with `tidemark topic elect-unclean " + topic + " --accept-loss`";
-            String advice = "; start any stopped broker" + (hasUsableLog() ? election : "");
-            return state.repair().reason() + (state.repair().isSplit() ? "" : advice);
+            return state.repair().reason() + (state.repair().isSplit() ? "" : adviceWhileHeld(topic));
         }
         if (LeaderSelector.electMember(state, brokers) != null) {
             return waitingFor(LeaderSelector.awaited(state, brokers))
@@ -84,7 +85,7 @@ public final class OfflineReason {
                 && !ends.containsKey(running.get(broker)));
         if (!silent.isEmpty()) {
             return "waiting for the logs on brokers " + silent + ", which are not open or cannot be reached"
-                    + advice("check those brokers and their disks");
+                    + advice("wait, or check those brokers and their disks");
         }
         if (absent.isEmpty()) {
             return withAllMembers();
@@ -96,7 +97,7 @@ public final class OfflineReason {
 
     private String withoutMajority(List<Integer> absent) {
         int lacking = logs.lackingForMajority();
-        List<Integer> down = replicas(broker -> state.assignment().contains(broker) && !running.containsKey(broker));
+        List<Integer> down = down();
         if (lacking > 0) {
             return (lacking < down.size() ? "waiting for " + lacking + " of brokers " + down : waitingFor(absent))
                     + ", because fewer than a majority of the replicas have returned with their logs"
@@ -113,17 +114,15 @@ public final class OfflineReason {
 
     private String withAllMembers() {
         if (logs.longestMember().isEmpty() || state.durability() != Durability.FSYNCED) {
-            List<Integer> down =
-                    replicas(broker -> state.assignment().contains(broker) && !running.containsKey(broker));
+            List<Integer> down = down();
             if (!corrupt().isEmpty() || !lost().isEmpty() || !withoutDisk().isEmpty()) {
-                return "no replica is known to have all committed records, because " + doubt()
-                        + (lost().isEmpty() ? advice("restore their data") : ADVICE_AFTER_LOSS);
+                return "no replica is known to have all committed records, because " + doubt() + adviceAfterDamage();
             }
             if (!logs.copies().isEmpty() && !down.isEmpty()) {
                 return waitingFor(down) + ", because " + doubt() + advice("start the missing brokers");
             }
             if (!logs.areOnlyTailsLost()) {
-                return "a newer data directory may exist, because " + doubt() + advice("start them on that one");
+                return "a newer data directory may exist, because " + doubt() + lastResort("start them on that one");
             }
         }
         return "the logs on brokers " + replicas(this::isReturnedMember) + " are being compared";
@@ -170,14 +169,47 @@ public final class OfflineReason {
         return running.values().stream().anyMatch(replica -> !LogEnd.CORRUPT.equals(ends.get(replica)));
     }
 
-    private String advice(String remedy) {
-        if (!hasUsableLog()) {
-            return "; " + remedy;
+    private List<Integer> down() {
+        return replicas(broker -> state.assignment().contains(broker) && !running.containsKey(broker));
+    }
+
+    private String adviceWhileHeld(String topic) {
+        if (!down().isEmpty()) {
+            return "; start brokers " + down() + IF_GONE;
         }
-        return "; " + remedy
-                + (config.isUncleanElectionAllowed()
-                        ? ", or an unclean election follows after " + WAIT
-                        : ", or accept a possible loss with 'tidemark topic elect-unclean'");
+        return hasUsableLog()
+                ? "; accept a possible loss with `tidemark topic elect-unclean " + topic + " --accept-loss`"
+                : "; restore or salvage the logs";
+    }
+
+    private String adviceAfterDamage() {
+        if (lost().isEmpty()) {
+            return lastResort("restore their data");
+        }
+        // Restoring the files does not make a lost entry electable again.
+        return "; restore or salvage those logs if they are corrupt or missing, "
+                + (down().isEmpty() ? "then " + ELECTION : startOthers() + IF_GONE);
+    }
+
+    /** For a partition that has all its members, so that only the remedy or an unclean election gives it a leader. */
+    private String lastResort(String remedy) {
+        if (!down().isEmpty()) {
+            return advice(remedy + ", " + startOthers());
+        }
+        return isAutomatic() ? advice(remedy) : "; " + remedy + (hasUsableLog() ? ", or " + ELECTION : "");
+    }
+
+    private String startOthers() {
+        return "and start brokers " + down() + ", which may have more of the records";
+    }
+
+    /** For a partition that waiting or starting a broker can help. */
+    private String advice(String remedy) {
+        return "; " + remedy + (isAutomatic() ? ", or an unclean election follows after " + WAIT : IF_GONE);
+    }
+
+    private boolean isAutomatic() {
+        return config.isUncleanElectionAllowed() && hasUsableLog();
     }
 
     private static String waitingFor(List<Integer> absent) {

@@ -32,11 +32,11 @@ final class UnreportedTopic {
         String consent = states.stream().anyMatch(state -> state.repair().isHeld())
                 ? "accept the loss with `tidemark metadata rebuild --live --to URI "
                         + StoreRollback.consentFlags(absent) + "`"
-                : "replace it, or accept the loss with `tidemark topic elect-unclean " + topic + " --accept-loss`";
+                : "replace its disk";
         return Optional.of("the topic cannot change until one of its replicas has reported to the repair of the"
                 + " metadata, because its stored settings may be out of date: topic=" + topic + ", absentBrokers="
-                + absent + "; start any stopped broker, or " + consent
-                + ", and try again when every partition has a leader. You can also delete the topic");
+                + absent + "; start any stopped broker. If none will return, " + consent
+                + ". Try again when every partition has a leader. You can also delete the topic");
     }
 
     private static boolean isReported(PartitionState state, Set<Integer> registered) {

@@ -138,8 +138,8 @@ class HandoverTest {
                         .get(0)
                         .offlineReason()
                         .equals("waiting for brokers [1], because the running replicas may lack records"
-                                + " that were sent with acks LEADER or NONE; start one of them, or"
-                                + " accept a possible loss with 'tidemark topic elect-unclean'"));
+                                + " that were sent with acks LEADER or NONE; start one of them. If a broker is gone"
+                                + " for good, see 'Offline partitions' in docs/operations/troubleshooting.md"));
         if (isGivenUp) {
             client.admin().electUnclean(TOPIC);
         }

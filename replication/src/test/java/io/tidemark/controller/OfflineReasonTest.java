@@ -3,6 +3,7 @@ package io.tidemark.controller;
 import static io.tidemark.controller.Fixtures.brokers;
 import static io.tidemark.controller.Fixtures.state;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.image.BrokerRegistration;
@@ -19,6 +20,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class OfflineReasonTest {
     private static final Replica A = new Replica(1, 10);
@@ -52,11 +54,35 @@ final class OfflineReasonTest {
     }
 
     @Test
-    void shouldOfferAnUncleanElectionOnlyIfAReplicaCouldWinIt() {
+    void shouldAnnounceAnAutomaticElectionOnlyIfAReplicaCouldWinIt() {
         Map<String, String> allowed = Map.of(TopicConfig.UNCLEAN_ELECTION, "true");
-        assertTrue(reason(Durability.REPLICATED, allowed, "down down down").endsWith("; start them"));
+        assertTrue(reason(Durability.REPLICATED, allowed, "down down down").contains("; start them. If a broker"));
         assertTrue(reason(Durability.REPLICATED, allowed, "down down power").contains("an unclean election follows"));
-        assertTrue(reason(Durability.REPLICATED, Map.of(), "down down power").contains("topic elect-unclean"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            down down power     | waiting for brokers [1, 2]
+            leaving down power  | waiting for brokers [1, 2]
+            down power power    | waiting for brokers [1]
+            power closed power  | waiting for the logs on brokers [2]
+            copy power down     | waiting for brokers [3]
+            empty empty down    | start brokers [3], which may have more of the records
+            """)
+    void shouldNotAdviseAnUncleanElectionWhileABrokerCanHelp(String conditions, String expected) {
+        String reason = reason(Durability.REPLICATED, Map.of(), conditions);
+
+        assertTrue(reason.contains(expected), reason);
+        assertFalse(reason.contains("unclean"), reason);
+        assertTrue(reason.contains("If a broker is gone for good, see 'Offline partitions'"), reason);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"empty empty power", "corrupt power power", "outdated power power"})
+    void shouldAdviseAnUncleanElectionIfEveryReplicaRuns(String conditions) {
+        String reason = reason(Durability.REPLICATED, Map.of(), conditions);
+
+        assertTrue(reason.endsWith("'tidemark topic elect-unclean'"), reason);
     }
 
     @Test

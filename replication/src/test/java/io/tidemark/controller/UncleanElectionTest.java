@@ -117,6 +117,8 @@ class UncleanElectionTest {
 
         assertTrue(out.writes.isEmpty());
         String reason = OfflineReason.of("t", held, RATHER.config(), brokers(broker(2, 20, 20)));
+        assertTrue(reason.startsWith("held; start brokers [1]. If a broker is gone for good, see"), reason);
+        reason = OfflineReason.of("t", held, RATHER.config(), brokers(broker(1, 10, 10), broker(2, 20, 20)));
         assertTrue(reason.endsWith("`tidemark topic elect-unclean t --accept-loss`"), reason);
     }
 

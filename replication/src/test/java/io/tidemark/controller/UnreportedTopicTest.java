@@ -83,8 +83,8 @@ class UnreportedTopicTest {
         assertEquals(
                 "the topic cannot change until one of its replicas has reported to the repair of the metadata, because"
                         + " its stored settings may be out of date: topic=t, absentBrokers=[3]; start any stopped"
-                        + " broker, or accept the loss with `tidemark metadata rebuild --live --to URI --lost-broker 3"
-                        + " --accept-data-loss`, and try again when every partition has a leader."
+                        + " broker. If none will return, accept the loss with `tidemark metadata rebuild --live --to"
+                        + " URI --lost-broker 3 --accept-data-loss`. Try again when every partition has a leader."
                         + " You can also delete the topic",
                 rejection(1));
     }

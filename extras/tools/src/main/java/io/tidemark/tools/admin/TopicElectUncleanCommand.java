@@ -23,7 +23,8 @@ final class TopicElectUncleanCommand extends ClientCommand implements Callable<I
     @Override
     public Integer call() {
         if (!isLossAccepted) {
-            throw usageError("committed records may be lost permanently; pass --accept-loss to confirm");
+            throw usageError("committed records may be lost permanently, also those of a broker that is only stopped;"
+                    + " start the brokers that 'tidemark topic describe' names, or pass --accept-loss to confirm");
         }
         try (Client client = cluster.connect()) {
             return ReassignPrinter.outcomes(
