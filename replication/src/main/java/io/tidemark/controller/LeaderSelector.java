@@ -165,7 +165,7 @@ public final class LeaderSelector {
                     + state.leader() + "; nothing was changed");
         }
         if (state.repair().isSplit()) {
-            return PartitionDecision.rejected("the replicas have diverged: partition=" + name + "; "
+            return PartitionDecision.rejected("an election cannot choose between the logs: partition=" + name + "; "
                     + state.repair().reason());
         }
         if (elect(state, usable) != null) {

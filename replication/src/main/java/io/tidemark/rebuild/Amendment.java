@@ -249,6 +249,10 @@ final class Amendment {
         boolean mayLackRecords = BrokerSurvey.mayLackRecords(brokers.condition(returning), known.topic());
         if (tail != null && tail.mayBeAcknowledged()) {
             declareLoss(own.id(), state, own, tail.from());
+            if (choice.isUncompared(tail, source)) {
+                warnings.add(topic.name() + "-" + own.id().partition() + ": the loss is only assumed: the records of"
+                        + " broker " + returning + " " + LogChoice.UNCOMPARED);
+            }
         } else if (copiesMin <= 1 && replicas.contains(returning) && mayLackRecords) {
             // It may have had the only copy of further records.
             declareLoss(own.id(), state, own, source.endOffset());
@@ -265,7 +269,7 @@ final class Amendment {
             changes.put(MetadataKeys.partitionState(given.topic(), id), MetadataJson.encode(state.withLoss(loss)));
         }
         warnings.add(given.topic() + "-" + given.id().partition()
-                + ": records that may have been acknowledged are lost: lostFrom=" + from + ", records="
+                + ": a loss of records that may have been acknowledged is declared: lostFrom=" + from + ", records="
                 + (given.endOffset() > from ? given.endOffset() - from : "unknown"));
     }
 

@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  * leaders can have one epoch. Pure.
  */
 final class LogChoice {
+    static final String UNCOMPARED =
+            "cannot be compared with the chosen log, because compaction or retention has left no sampled batch in both";
+
     private final Map<Integer, LogSummary> logs = new TreeMap<>();
     private final Optional<PartitionState> known;
     private final long copiesMin;
@@ -102,6 +105,21 @@ final class LogChoice {
     boolean isDiverged(Tail tail, LogSummary chosen) {
         int lastEpoch = Objects.requireNonNull(logs.get(tail.broker())).end().lastEpoch();
         return tail.mayBeAcknowledged() || chosen.endOfEpoch(lastEpoch) > tail.from();
+    }
+
+    /** Returns whether only the lack of a common sample suggests that the chosen log lacks committed records. */
+    boolean isUncompared(Tail tail, LogSummary chosen) {
+        LogSummary log = Objects.requireNonNull(logs.get(tail.broker()));
+        long difference = firstDifference(log, chosen);
+        return difference > tail.from() && difference >= Math.max(log.highWatermark(), log.startOffset());
+    }
+
+    /** Says why a loss needs consent. */
+    String describe(Tail loss) {
+        return "broker " + loss.broker() + " has " + loss.records() + " records from offset " + loss.from() + " that "
+                + (isUncompared(loss, best.orElseThrow())
+                        ? UNCOMPARED
+                        : (loss.committed() > 0 ? "are" : "may be") + " committed, and that the chosen log lacks");
     }
 
     private long cost(LogSummary chosen, ToLongFunction<Tail> records) {

@@ -161,10 +161,7 @@ final class PartitionRebuild {
             risks.addAll(damage);
             risks.add("other replicas may have lost power and the latest records");
         }
-        choice.losses()
-                .forEach(tail -> risks.add("broker " + tail.broker() + " has " + tail.records()
-                        + " records from offset " + tail.from() + " that " + (tail.committed() > 0 ? "are" : "may be")
-                        + " committed, and that the chosen log lacks"));
+        choice.losses().map(choice::describe).forEach(risks::add);
         return risks;
     }
 

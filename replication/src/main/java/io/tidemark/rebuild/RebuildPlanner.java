@@ -235,8 +235,8 @@ public final class RebuildPlanner {
     }
 
     static String divergence(String partition, int broker) {
-        return partition + ": the log of broker " + broker + " has diverged; that broker keeps it in a"
-                + " directory whose name ends with -stray, and copies the chosen log";
+        return partition + ": the log of broker " + broker + " has diverged or cannot be compared; that broker"
+                + " keeps it in a directory whose name ends with -stray, and copies the chosen log";
     }
 
     private void addTopic(TopicSurvey survey, long controllerEpoch) {

@@ -188,6 +188,25 @@ class AbsentBrokerTest {
     }
 
     @Test
+    void shouldSayThatLogsWithoutACommonSampleCannotBeCompared() {
+        Layout layout = Layout.HELD;
+        store.put(TOPIC_KEY, MetadataJson.encode(layout.topic));
+        PartitionState alone = layout.state.withIsr(List.of(new Replica(ABSENT, 1)), List.of());
+        store.put(STATE_KEY, MetadataJson.encode(alone));
+        Optional<ReplicaMetadata> saved = Optional.of(new ReplicaMetadata(layout.topic, layout.state));
+        inventories.add(inventory(1, List.of(log(saved))));
+        LogSummary longer = new LogSummary("t", ID, List.of(new EpochStart(0, 0)), 20, 20, "", saved, List.of());
+        inventories.add(inventory(ABSENT, List.of(longer)));
+
+        Plan plan = RebuildPlanner.repair(inventories, store, Map.of(), 0);
+
+        assertEquals(
+                List.of("t-0: broker 1 has 9 records from offset 0 that cannot be compared with the chosen log,"
+                        + " because compaction or retention has left no sampled batch in both"),
+                plan.risks());
+    }
+
+    @Test
     void shouldKeepAReassignmentWhileThePartitionIsHeld() {
         Layout layout = Layout.HELD;
         PartitionState moving = layout.state.withReplicas(List.of(3, 1), List.of(1, 2), layout.state.leader());
