@@ -189,7 +189,7 @@ final class TopicSurvey {
         return Math.max(0, copy.revision() % EPOCH_MARGIN - current.revision() % EPOCH_MARGIN);
     }
 
-    /** With a single margin, the next late broker would take the topic for one that has not changed since the repair. */
+    /** With a single margin, the next late broker would assume that nothing has changed since the repair. */
     private static int merged(TopicState current, TopicState copy) {
         return current.revision() + 2 * EPOCH_MARGIN + lead(copy, current);
     }
