@@ -202,7 +202,8 @@ public interface Listener extends AutoCloseable {
 
         /**
          * Commits each offset in one transaction with the record's dead letter, or with what its handler has passed
-         * to {@link Message#send}. Readers of committed records then see these exactly once.
+         * to {@link Message#send}. Readers of committed records then see these exactly once. If all brokers can lose
+         * power together, that needs fsynced topics.
          *
          * <p>The listener commits at the end of each turn, and a turn keeps its worker while its sends wait. The
          * transactional ids start with the group and {@code -}, and are new for each member. The transaction of a

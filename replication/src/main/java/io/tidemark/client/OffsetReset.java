@@ -7,6 +7,9 @@ package io.tidemark.client;
  * Under every policy, a member of a group reads partitions and topics that are created while it is
  * subscribed from their beginning.
  *
+ * <p>A {@link Listener} also continues at the first lost offset under {@link #DEFAULT}, if it had already read the lost
+ * records. Records that a salvage has removed before it read them stop it.
+ *
  * <p>A consumer that uses {@code assign} commits no start, and applies the policy to every partition without an offset.
  *
  * <p>If a topic was deleted and created again, the position of such a consumer counts as outside the log. With

@@ -3,8 +3,8 @@ package io.tidemark.client;
 import io.tidemark.wire.ErrorCode;
 
 /**
- * Thrown when records that this consumer has already delivered were lost in an unclean leader election, allowed by
- * {@code unclean.leader.election.enable} or requested by an operator. Their offsets may now hold other records.
+ * Thrown when records that this consumer has already delivered were lost, in a power failure of all replicas or in an
+ * unclean leader election. Their offsets may now hold other records.
  *
  * <p>To continue, seek to {@link #fromOffset} or to the end. The application must undo any effects of the lost records.
  *
@@ -18,6 +18,7 @@ public final class RecordsLostException extends TidemarkException {
     private final int partition;
     private final long fromOffset;
     private final long toOffset;
+    private final boolean isSalvaged;
 
     /**
      * Creates an exception.
@@ -29,21 +30,24 @@ public final class RecordsLostException extends TidemarkException {
      */
     public RecordsLostException(String topic, int partition, long fromOffset, long toOffset) {
         this(
-                "consumed records were lost in an unclean leader election: topic=" + topic
+                "consumed records were lost in a power failure or an unclean leader election: topic=" + topic
                         + ", partition=" + partition + ", lostFrom=" + fromOffset + ", position=" + toOffset
                         + "; seek to " + fromOffset + " to read the records that replaced them, or to the end",
                 topic,
                 partition,
                 fromOffset,
-                toOffset);
+                toOffset,
+                false);
     }
 
-    private RecordsLostException(String text, String topic, int partition, long fromOffset, long toOffset) {
+    private RecordsLostException(
+            String text, String topic, int partition, long fromOffset, long toOffset, boolean isSalvaged) {
         super(ErrorCode.RECORDS_LOST, text, null);
         this.topic = topic;
         this.partition = partition;
         this.fromOffset = fromOffset;
         this.toOffset = toOffset;
+        this.isSalvaged = isSalvaged;
     }
 
     /**
@@ -63,7 +67,8 @@ public final class RecordsLostException extends TidemarkException {
                 topic,
                 partition,
                 fromOffset,
-                toOffset);
+                toOffset,
+                true);
     }
 
     /** Returns the topic name. */
@@ -84,5 +89,10 @@ public final class RecordsLostException extends TidemarkException {
     /** Returns the end of the lost range, exclusive. */
     public long toOffset() {
         return toOffset;
+    }
+
+    /** Returns true if a salvage has removed records that were not delivered, and false if delivered ones were lost. */
+    public boolean isSalvaged() {
+        return isSalvaged;
     }
 }

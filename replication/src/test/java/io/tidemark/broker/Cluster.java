@@ -229,6 +229,16 @@ final class Cluster implements AutoCloseable {
         awaitBrokersKnown();
     }
 
+    /** See {@link LocalBrokers#cutPower}. */
+    void cutPower(int... ids) throws IOException {
+        brokers.cutPower(ids);
+        awaitBrokersKnown();
+    }
+
+    void loseRecords(String topic, int partition, long fromOffset) throws IOException {
+        brokers.loseRecords(topic, partition, fromOffset);
+    }
+
     void close(int id) {
         brokers.stop(id);
     }

@@ -126,7 +126,7 @@ class LossyElectionTest {
             assertEquals(5, lost.fromOffset());
             assertEquals(10, lost.toOffset());
             assertEquals(
-                    "consumed records were lost in an unclean leader election: topic=orders,"
+                    "consumed records were lost in a power failure or an unclean leader election: topic=orders,"
                             + " partition=0, lostFrom=5, position=10; seek to 5 to read the records that replaced "
                             + "them," + " or to the end",
                     lost.getMessage());

@@ -16,13 +16,10 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -62,13 +59,13 @@ class PowerFailureTest {
         assertEquals(2, partition(1).minIsr());
         int other = 4 - missing;
 
-        cutPower(missing, 2, other);
+        cluster.cutPower(missing, 2, other);
         cluster.start(2);
         awaitReason(2, "waiting for ");
         cluster.start(other);
 
         assertEquals(5, send(2));
-        cutPower(2, other);
+        cluster.cutPower(2, other);
         cluster.start(missing);
         cluster.start(other);
         assertEquals(6, send(other));
@@ -79,7 +76,7 @@ class PowerFailureTest {
     @Test
     void shouldNameTheMissingBrokerUntilTheTopicSettlesForAMajority() throws IOException {
         create("all", 2);
-        cutPower(1, 2, 3);
+        cluster.cutPower(1, 2, 3);
         cluster.start(2);
         cluster.start(3);
 
@@ -106,7 +103,7 @@ class PowerFailureTest {
     @Tag("slow")
     void shouldTellEveryBrokerThatALogIsCorrupt() throws IOException {
         create("all", 2);
-        cutPower(1, 2, 3);
+        cluster.cutPower(1, 2, 3);
         cluster.start(2);
         awaitReason(2, "waiting for brokers [1, 3]");
         try (var files = Files.walk(cluster.directory(3))) {
@@ -165,25 +162,5 @@ class PowerFailureTest {
             return reason.get().startsWith(start);
         });
         return reason.get();
-    }
-
-    /** Stops the brokers while none can change the metadata, and gives each directory another boot id. */
-    private void cutPower(int... brokers) throws IOException {
-        for (int id : brokers) {
-            cluster.store().faults().partition(cluster.clientOf(id));
-        }
-        for (int id : brokers) {
-            cluster.abort(id);
-        }
-        for (int id : brokers) {
-            cluster.expireSession(id);
-            Path file = cluster.directory(id).resolve("tidemark.properties");
-            String text = Files.readString(file)
-                    .replaceFirst("(?m)^bootId=.*$", "bootId=" + UUID.randomUUID())
-                    .replaceFirst("(?m)^crc32c=.*\\n", "");
-            CRC32C crc = new CRC32C();
-            crc.update(text.getBytes(UTF_8));
-            Files.writeString(file, text + "crc32c=" + HexFormat.of().toHexDigits((int) crc.getValue()) + "\n");
-        }
     }
 }

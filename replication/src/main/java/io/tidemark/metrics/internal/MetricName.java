@@ -134,6 +134,11 @@ public enum MetricName {
     LISTENER_FAILURES(COUNTER, "Failed attempts to handle a record or to store its dead letter", "group", "topic"),
     LISTENER_RECORDS_DELAYED(COUNTER, "Copies of failed records stored for a retry after a delay", "group", "topic"),
     LISTENER_RECORDS_WAITING(GAUGE, "Records that wait for such a retry by this member", "group", "topic"),
+    LISTENER_RECORDS_LOST(
+            COUNTER,
+            "Offsets that were read, and then lost in a power failure or an unclean election",
+            "group",
+            "topic"),
     LISTENER_DEAD_LETTERS(COUNTER, "Dead letters stored", "group", "topic"),
     LISTENER_BUFFER_USED_BYTES(GAUGE, "Memory of the records that wait for their handler", "group", "topic"),
     LISTENER_STUCK(

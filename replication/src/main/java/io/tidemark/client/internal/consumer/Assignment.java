@@ -219,6 +219,10 @@ final class Assignment {
     private static boolean forgetReportedChange(AssignedPartition partition) {
         if (partition.failure() instanceof RecordsLostException lost) {
             partition.seen().truncate(lost.fromOffset());
+            if (!lost.isSalvaged()) {
+                // A consumer that began at a committed offset has not seen that record, and its commits need the epoch.
+                partition.seen().add(partition.fetch.epochs.beforeLoss, lost.fromOffset() - 1, lost.fromOffset());
+            }
             partition.reportedLossEnd(lost.toOffset());
         } else {
             partition.reportedLossEnd(-1);

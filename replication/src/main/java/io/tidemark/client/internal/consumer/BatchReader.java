@@ -139,7 +139,7 @@ public final class BatchReader implements AutoCloseable {
     private boolean deliver(FetchedChunk chunk, Handler handler) {
         final AssignedPartition source = chunk.source();
         final TidemarkException failure = chunk.failure();
-        if (failure instanceof RecordsLostException lost && lost.toOffset() > source.position()) {
+        if (failure instanceof RecordsLostException lost && lost.isSalvaged()) {
             // Salvaged offsets lie ahead. The fetcher passes their batch on once the loss counts as reported.
             source.failure(failure);
             assignment.retry(source);

@@ -3,6 +3,7 @@ package io.tidemark.client.internal.consumer;
 import io.tidemark.client.AuthenticationException;
 import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.ConsumerRebalanceListener;
 import io.tidemark.client.MissedTombstonesException;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.OffsetReset;
@@ -11,6 +12,7 @@ import io.tidemark.client.RecordView;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.MissingCodecException;
 import io.tidemark.log.RecordBatch;
@@ -21,7 +23,7 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,27 +38,26 @@ final class ChunkReader {
     private final Assignment assignment;
     private final PrefetchShare share;
     private final BatchDecoder.Slot decoders;
-    private final Predicate<String> isRetryTopic;
     /** Partitions whose failure has been reported, least recently reported first. */
     private final Set<AssignedPartition> failed = new LinkedHashSet<>();
+
+    /** Null unless this is a listener's consumer. */
+    private RetryTopics.@Nullable Watcher listener;
 
     private int deliveredCount;
     private boolean handlerFailed;
 
-    ChunkReader(
-            ConsumerConfig config,
-            ClientAgent agent,
-            ChunkQueue chunks,
-            Assignment assignment,
-            Fetcher fetcher,
-            Predicate<String> isRetryTopic) {
-        this.isRetryTopic = isRetryTopic;
+    ChunkReader(ConsumerConfig config, ClientAgent agent, ChunkQueue chunks, Assignment assignment, Fetcher fetcher) {
         this.config = config;
         this.agent = agent;
         this.chunks = chunks;
         this.assignment = assignment;
         this.share = fetcher.share();
         this.decoders = fetcher.decoders();
+    }
+
+    void onSubscribed(ConsumerRebalanceListener callbacks) {
+        listener = callbacks instanceof RetryTopics.Watcher watcher ? watcher : null;
     }
 
     /** Returns the number of records delivered. A failure that follows records is left for the next call. */
@@ -114,8 +115,17 @@ final class ChunkReader {
     /** Returns false if the poll must throw the failure. */
     private boolean reset(AssignedPartition partition, TidemarkException failure) {
         // Whatever is left in a retry topic still waits for its group.
-        final OffsetReset policy =
-                isRetryTopic.test(partition.topic()) ? OffsetReset.EARLIEST : config.autoOffsetReset();
+        final boolean isRetryTopic = listener != null && listener.retryTopic().equals(partition.topic());
+        final OffsetReset policy = isRetryTopic ? OffsetReset.EARLIEST : config.autoOffsetReset();
+        if (listener != null
+                && policy != OffsetReset.NONE
+                && failure instanceof RecordsLostException lost
+                && !lost.isSalvaged()) {
+            partition.failure(failure);
+            assignment.seek(partition, lost.fromOffset());
+            listener.onRecordsLost(lost);
+            return true;
+        }
         final boolean resets = policy == OffsetReset.EARLIEST || policy == OffsetReset.LATEST;
         if (resets && failure instanceof OffsetOutOfRangeException) {
             partition.failure(failure);

@@ -90,13 +90,7 @@ final class ClientConsumer implements Consumer {
         this.group = config.groupId() == null
                 ? null
                 : new ConsumerGroup(config, context, assignment, fetcher, chunks, commitMemory);
-        this.reader = new ChunkReader(
-                config,
-                context.agent(),
-                chunks,
-                assignment,
-                fetcher,
-                group == null ? topic -> false : group::isRetryTopic);
+        this.reader = new ChunkReader(config, context.agent(), chunks, assignment, fetcher);
     }
 
     @Override
@@ -152,6 +146,7 @@ final class ClientConsumer implements Consumer {
             unsubscribe();
         } else {
             group().subscribe(Collections.unmodifiableSet(names), listener);
+            reader.onSubscribed(listener);
             chunks.stopDelivery();
         }
     }

@@ -20,6 +20,9 @@ final class FetchedEpochs {
     private boolean lacksLast;
     private long unseenFrom = Long.MAX_VALUE;
 
+    /** The epoch of the record before the last reported loss, or -1. The consumer thread reads it after the report. */
+    volatile int beforeLoss = NO_EPOCH;
+
     /** Sets what is known about the records before the fetch offset, which the leader then verifies. */
     void restart(List<SeenEpochs.Range> known, long fetchOffset) {
         clear();

@@ -383,7 +383,7 @@ final class Fetcher {
         } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
             stop(partition, FetchFailures.outOfRange(partition, reply.logStartOffset(), reply.highWatermark()));
         } else if (code == ErrorCode.RECORDS_LOST) {
-            onDiverged(partition, fetch.epochs.lostFrom(reply.lostFrom(), reply.lostAfterEpoch()));
+            onDiverged(partition, reply.lostFrom(), reply.lostAfterEpoch());
         } else if (code == ErrorCode.CORRUPT_BATCH) {
             // The leader's own log is corrupt, and an operator may have to restore it.
             onDenied(partition, FetchFailures.cannotRead(partition, code, reply.message()));
@@ -404,11 +404,13 @@ final class Fetcher {
         }
     }
 
-    private void onDiverged(AssignedPartition partition, long from) {
+    private void onDiverged(AssignedPartition partition, long commonEnd, int commonEpoch) {
+        final long from = partition.fetch.epochs.lostFrom(commonEnd, commonEpoch);
         if (partition.fetch.epochs.wasSkipped(from)) {
             // Everything that was read is intact; its epoch merely ended before the offset of a forward seek.
             partition.fetch.epochs.restart(List.of(), partition.fetch.offset());
         } else {
+            partition.fetch.epochs.beforeLoss = from == commonEnd ? commonEpoch : FetchedEpochs.NO_EPOCH;
             stop(
                     partition,
                     new RecordsLostException(partition.topic(), partition.partition(), from, partition.fetch.offset()));
@@ -461,8 +463,8 @@ final class Fetcher {
             context.metadata().refresh();
             warnings.onFailure(code + ": " + text);
             context.agent().metrics().onFetchRetried();
-            partition.fetch.retryAt(
-                    Deadlines.after(nowNs, code == ErrorCode.BACK_PRESSURE ? BUSY_PAUSE_NS : RETRY_PAUSE_NS));
+            final boolean lasts = code == ErrorCode.BACK_PRESSURE || code == ErrorCode.NOT_ENOUGH_REPLICAS;
+            partition.fetch.retryAt(Deadlines.after(nowNs, lasts ? BUSY_PAUSE_NS : RETRY_PAUSE_NS));
         } else if (AccessFailures.includes(code)) {
             onDenied(partition, AccessFailures.of(code, text));
         } else {

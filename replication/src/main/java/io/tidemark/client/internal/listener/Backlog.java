@@ -21,18 +21,15 @@ import org.jspecify.annotations.Nullable;
  * reads the volatile fields.
  */
 final class Backlog {
-    /** A halved size doubles after about this many batches, because most failures do not depend on the size. */
-    private static final long BATCHES_PER_SIZE = 2;
-
-    /** Applies instead if the doubled size has failed at once, because each further try may cost a timeout. */
-    private static final long BATCHES_AT_LIMIT = 32;
-
     /** Records that wait for a delay must leave the memory to those that can run. */
     private static final long COPIES_BYTES_MAX = 64 * 1024;
+
+    private static final long NO_LOSS = Long.MAX_VALUE;
 
     private final TopicPartition name;
     private final Turn.Context context;
     private final ListenerSettings settings;
+    private final TurnSizes sizes;
 
     /** The records after those of the turn. A turn takes the whole list, because filling a young one is faster. */
     private List<ConsumedRecord> records = new ArrayList<>();
@@ -41,28 +38,33 @@ final class Backlog {
     private long bytes;
 
     private long turnBytes;
+
+    /** The position after what is finished. Null until a record arrives after {@link #clear}. */
+    private @Nullable OffsetAndMetadata passed;
+
+    /** The records from this offset on are dropped when the turn ends. The partition is paused until then. */
+    private long lostFrom = NO_LOSS;
+
     private volatile @Nullable Turn turn;
-    private boolean isOverdueLogged;
     private volatile @Nullable Retry retry;
+
+    /** The leader epoch of that retry's record, or -1. After a loss, another record can have the same offset. */
+    private int retryEpoch = -1;
+
+    /** The partition's leader epoch when its records were last fetched anew. */
+    private int fetchedInEpoch;
+
     private volatile @Nullable TidemarkException readFailure;
     private boolean isPaused;
 
     /** Whether the consumer has passed a marker, which no transaction of this listener has committed yet. */
     private boolean hasSkipped;
 
-    /** Below this offset a turn has at most {@link #splitSize} records, to find a bad one or a size that fits. */
-    private long splitBelow;
-
-    private int splitSize;
-
-    /** The first offset of the batch for which the size was last doubled. */
-    private long doubledAt = -1;
-
     /** Null until the committed offset's metadata is read. The partition gets no turn or commit before that. */
     private @Nullable CrashSearch search;
 
     /** The first copy of a partition of the retry topic, and the position and attempts of its original. */
-    private record Head(long offset, long dueNs, RecordPosition origin, int attempts) {}
+    private record Head(long offset, int epoch, long dueNs, RecordPosition origin, int attempts) {}
 
     private volatile @Nullable Head head;
     private volatile long finishedBelow;
@@ -74,7 +76,7 @@ final class Backlog {
         this.name = name;
         this.context = shared.forPartition(name);
         this.settings = context.settings();
-        this.splitSize = settings.batchSize();
+        this.sizes = new TurnSizes(settings.batchSize());
     }
 
     TopicPartition name() {
@@ -126,6 +128,7 @@ final class Backlog {
         if (committed != null && search.crashesAt(committed.offset()) > 0) {
             final Retry crashed = search.retryAt(committed.offset(), nowNs);
             retry = crashed;
+            retryEpoch = -1;
             report.onFailed(name, crashed, null, nowNs);
         }
     }
@@ -143,14 +146,6 @@ final class Backlog {
         return waiting != null && waiting.isDead(settings);
     }
 
-    /** Logs an overdue turn once. */
-    void onOverdue(Turn running, ListenerReport report, long nowNs) {
-        if (!isOverdueLogged) {
-            isOverdueLogged = true;
-            report.onOverdue(running.asFailure(nowNs), nowNs);
-        }
-    }
-
     @Nullable
     Retry retry() {
         return retry;
@@ -161,8 +156,14 @@ final class Backlog {
         return readFailure;
     }
 
-    /** Returns the memory that the record takes. */
-    long add(ConsumedRecord record) {
+    /** Takes the record that the consumer is delivering. Returns the memory that it needs. */
+    long add(ConsumedRecord record, Consumer consumer) {
+        if (passed == null) {
+            passed = consumer.positionWithEpoch(name);
+            if (retryEpoch >= 0 && retryEpoch != record.leaderEpoch()) {
+                retry = null;
+            }
+        }
         records.add(record);
         final long size = RecordSizes.of(record);
         bytes += size;
@@ -171,6 +172,37 @@ final class Backlog {
 
     void onMarker() {
         hasSkipped = settings.isTransactional();
+    }
+
+    /**
+     * The log has lost the records from an offset on, and the consumer continues there. Copies in the retry topic are
+     * kept and finished first, because the group has already committed their originals.
+     */
+    void onRecordsLost(long from, Consumer consumer, long nowNs) {
+        hasSkipped = settings.isTransactional();
+        // A crash at a lost offset must not count against the new record.
+        search = search == null ? null : new CrashSearch(settings, null, nowNs);
+        if (holdsCopies() && !(turn == null && records.isEmpty())) {
+            return;
+        }
+        lostFrom = Math.min(lostFrom, from);
+        final Turn running = turn;
+        if (running == null || running.isAbandoned()) {
+            dropLost();
+        } else {
+            running.cancel();
+            pause(consumer, true);
+        }
+    }
+
+    private void dropLost() {
+        records.removeIf(record -> record.offset() >= lostFrom);
+        bytes = records.stream().mapToLong(RecordSizes::of).sum();
+        if (records.isEmpty()) {
+            passed = null;
+            retry = null;
+        }
+        lostFrom = NO_LOSS;
     }
 
     /** Stops the reading until the next rebalance. */
@@ -208,14 +240,13 @@ final class Backlog {
 
     private long delayNs(long nowNs) {
         Head copy = head;
-        if (turn == null
-                && !records.isEmpty()
-                && (copy == null || copy.offset != records.get(0).offset())) {
-            final ConsumedRecord first = records.get(0);
+        final ConsumedRecord first = turn == null && !records.isEmpty() ? records.get(0) : null;
+        if (first != null && (copy == null || copy.offset != first.offset() || copy.epoch != first.leaderEpoch())) {
             final History history = History.of(first, settings);
             final ConsumedRecord original = history.original();
             final RecordPosition origin = new RecordPosition(original.topic(), original.partition(), original.offset());
-            copy = new Head(first.offset(), context.retries().dueNs(first), origin, history.attempts());
+            copy = new Head(
+                    first.offset(), first.leaderEpoch(), context.retries().dueNs(first), origin, history.attempts());
             head = copy;
             finishedBelow = Math.min(finishedBelow, first.offset());
         }
@@ -247,7 +278,8 @@ final class Backlog {
 
     /** Pauses the partition when its backlog has reached the limit, and resumes it at half of that. */
     void limit(Consumer consumer, long bytesMax, long nowNs) {
-        pause(consumer, hasEnough(isPaused ? bytesMax / 2 : bytesMax) || readFailure != null || isBackingOff(nowNs));
+        final boolean mustWait = readFailure != null || lostFrom != NO_LOSS || isBackingOff(nowNs);
+        pause(consumer, mustWait || hasEnough(isPaused ? bytesMax / 2 : bytesMax));
     }
 
     /** Records behind a failing one would only take memory from the other partitions. */
@@ -267,9 +299,24 @@ final class Backlog {
     /** Frees the records of a partition that waits for a retry. The consumer fetches them again when that is due. */
     void evict(Consumer consumer, long nowNs) {
         if (turn == null && !records.isEmpty() && isBackingOff(nowNs)) {
-            consumer.seek(name, records.get(0).offset());
-            clear();
+            refetch(consumer);
         }
+    }
+
+    /**
+     * Fetches a failing record again after each election. Its partition is paused, so no leader would report its loss,
+     * and the listener could retry for ever a record that the log no longer has.
+     */
+    void refetchAfterElection(Consumer consumer, int leaderEpoch) {
+        if (leaderEpoch > fetchedInEpoch && !records.isEmpty() && !holdsCopies()) {
+            fetchedInEpoch = leaderEpoch;
+            refetch(consumer);
+        }
+    }
+
+    private void refetch(Consumer consumer) {
+        consumer.seek(name, positionAt(records, 0));
+        clear();
     }
 
     /** Drops the records. Keeps the retries, because the partition may come back with the same first record. */
@@ -277,10 +324,13 @@ final class Backlog {
         records = new ArrayList<>();
         bytes = 0;
         hasSkipped = false;
+        passed = null;
+        lostFrom = NO_LOSS;
     }
 
     /** The consumer has resumed the partition. */
-    void onAssigned() {
+    void onAssigned(int leaderEpoch) {
+        fetchedInEpoch = leaderEpoch;
         search = settings.deadLetters() == null ? new CrashSearch(settings, null, 0) : null;
         isPaused = false;
         readFailure = null;
@@ -300,25 +350,27 @@ final class Backlog {
         }
         final Turn running = turn;
         if (running == null || running.isAbandoned()) {
-            final OffsetAndMetadata next = records.isEmpty()
-                    ? position
-                    : new OffsetAndMetadata(records.get(0).offset());
-            return with(next, isLast ? search.lastMetadata(next.offset(), !records.isEmpty()) : search.metadata());
+            final OffsetAndMetadata next = records.isEmpty() ? position : positionAt(records, 0);
+            return Positions.with(
+                    next, isLast ? search.lastMetadata(next.offset(), !records.isEmpty()) : search.metadata());
         }
         if (running.records().isEmpty() || (settings.isTransactional() && !running.preventCommit())) {
             return null;
         }
-        final long offset = running.uncommittableOffset();
+        final OffsetAndMetadata next = positionAt(running.records(), running.committable());
         if (isLast && !running.isExiting()) {
-            return new OffsetAndMetadata(offset, search.lastMetadata(offset, true));
+            return Positions.with(next, search.lastMetadata(next.offset(), true));
         }
         final CrashSearch.Mark mark = running.mark();
-        return new OffsetAndMetadata(
-                offset, mark == null ? search.metadata() : mark.position().metadata());
+        return Positions.with(
+                next, mark == null ? search.metadata() : mark.position().metadata());
     }
 
-    private static OffsetAndMetadata with(OffsetAndMetadata position, String metadata) {
-        return new OffsetAndMetadata(position.offset(), position.leaderEpoch(), metadata);
+    /** Returns the position after this many of the first unfinished records. */
+    private OffsetAndMetadata positionAt(List<ConsumedRecord> unfinished, int count) {
+        return count == 0
+                ? Positions.at(unfinished.get(0), Objects.requireNonNull(passed))
+                : Positions.after(unfinished, count);
     }
 
     /** Begins a turn. A transactional listener passes its consumer's positions. */
@@ -332,15 +384,14 @@ final class Backlog {
             // The position also covers the markers and aborted records after the last record.
             OffsetAndMetadata next = takesAll ? positions.offsets().get(name) : null;
             if (next == null && !taken.isEmpty()) {
-                next = new OffsetAndMetadata(last + 1);
+                next = Positions.after(taken, taken.size());
             }
-            end = positions.withOffsets(next == null ? Map.of() : Map.of(name, with(next, marks.metadata())));
+            end = positions.withOffsets(next == null ? Map.of() : Map.of(name, Positions.with(next, marks.metadata())));
             hasSkipped &= !takesAll;
         }
         final CrashSearch.Mark mark =
-                taken.isEmpty() || isDead() ? null : marks.begin(taken.get(0).offset(), last, nowNs);
+                taken.isEmpty() || isDead() ? null : marks.begin(positionAt(taken, 0), last, nowNs);
         final Turn begun = new Turn(context, taken, taken.isEmpty() ? null : retry, end, mark, nowNs);
-        isOverdueLogged = false;
         turn = begun;
         return begun;
     }
@@ -349,13 +400,9 @@ final class Backlog {
         if (!records.isEmpty()) {
             final long offset = records.get(0).offset();
             forgetRetryUnlessAt(offset);
-            if (isHalved() && offset >= splitBelow) {
-                resizeBatches(2 * splitSize);
-                doubledAt = offset;
-            }
+            final int splitMax = sizes.begin(offset);
             final Retry waiting = retry;
-            final boolean isAlone = waiting != null && (waiting.attempts() > 0 || !isHalved());
-            final int splitMax = offset < splitBelow ? splitSize : Integer.MAX_VALUE;
+            final boolean isAlone = waiting != null && (waiting.attempts() > 0 || !sizes.isHalved());
             final int count = isAlone ? 1 : due(Math.min(splitMax, marks.recordsMax(offset, nowNs)));
             if (count < records.size()) {
                 final List<ConsumedRecord> first = new ArrayList<>(records.subList(0, count));
@@ -382,9 +429,15 @@ final class Backlog {
     /** Applies the outcome of a turn that has ended. */
     void endTurn(Turn ended, ListenerReport report, long nowNs) {
         turn = null;
-        if (ended.isAbandoned()) {
-            return;
+        if (!ended.isAbandoned()) {
+            apply(ended, report, nowNs);
         }
+        if (lostFrom != NO_LOSS) {
+            dropLost();
+        }
+    }
+
+    private void apply(Turn ended, ListenerReport report, long nowNs) {
         final int finished = ended.finished();
         final Retry previous = retry;
         final List<ConsumedRecord> unfinished =
@@ -393,6 +446,7 @@ final class Backlog {
         bytes += unfinished.stream().mapToLong(RecordSizes::of).sum() - turnBytes;
         if (finished > 0) {
             retry = null;
+            passed = Positions.after(ended.records(), finished);
             finishedBelow = ended.records().get(finished - 1).offset() + 1;
             final List<Turn.Delayed> stored = ended.sendFailure() == null ? ended.delayed() : List.of();
             stored.forEach(delayed -> report.onDelayed(delayed, settings, nowNs));
@@ -403,7 +457,7 @@ final class Backlog {
                 ended.delayed().isEmpty() ? null : ended.delayed().get(0).retry();
         if (delayed != null) {
             // A record has failed alone, so the size was not the cause.
-            resizeBatches(settings.batchSize());
+            sizes.restore();
         }
         final Throwable sendFailure = ended.sendFailure();
         final Attempts<?> attempts = ended.attempts();
@@ -420,31 +474,20 @@ final class Backlog {
                 fail(Retry.Cause.OUTAGE, sendFailure, ended, report, nowNs);
             } else if (isRejected && ended.records().size() > 1) {
                 // Each record gets its own turn, and none uses an attempt yet.
-                splitBelow = ended.lastOffset() + 1;
-                splitSize = 1;
+                sizes.singlesBelow(unfinished.get(unfinished.size() - 1).offset() + 1);
             } else {
                 fail(isRejected ? Retry.Cause.HANDLER : Retry.Cause.OUTAGE, sendFailure, ended, report, nowNs);
             }
         } else if (thrown != null) {
             // If a record fails alone, the size was not the cause.
-            resizeBatches(attempts.size() > 1 ? attempts.size() / 2 : settings.batchSize());
+            sizes.resize(
+                    attempts.size() > 1 ? attempts.size() / 2 : settings.batchSize(),
+                    records.get(0).offset());
             if (attempts.size() > 1 && attempts.cause() != Retry.Cause.TEMPORARY) {
                 report.onBatchFailed(records.get(0), attempts.size(), thrown, nowNs);
             } else {
                 fail(attempts.cause(), thrown, ended, report, nowNs);
             }
-        }
-    }
-
-    private boolean isHalved() {
-        return splitSize < settings.batchSize();
-    }
-
-    private void resizeBatches(int size) {
-        splitSize = Math.min(size, settings.batchSize());
-        if (isHalved()) {
-            final long offset = records.get(0).offset();
-            splitBelow = offset + size * (offset == doubledAt ? BATCHES_AT_LIMIT : BATCHES_PER_SIZE);
         }
     }
 
@@ -456,6 +499,7 @@ final class Backlog {
                 Objects.requireNonNullElse(retry, Retry.of(records.get(0).offset(), 0, error, false, nowNs));
         final Retry next = before.after(cause, error, settings, ended.startNs(), nowNs);
         retry = next;
+        retryEpoch = records.get(0).leaderEpoch();
         report.onFailed(name, next, records.get(0), nowNs);
     }
 }

@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -56,6 +57,7 @@ final class Backlogs implements RecordHandler {
     private final ListenerReport report;
     private final Commits commits;
     private final Isolation isolation;
+    private final ToIntFunction<TopicPartition> leaderEpochs;
 
     /** Also has revoked partitions, whose abandoned turn must end before they get another. Any thread may read it. */
     private final Map<TopicPartition, Backlog> known = new ConcurrentHashMap<>();
@@ -94,13 +96,20 @@ final class Backlogs implements RecordHandler {
     /** Replaces the mark of the last isolated turn. Until then, a crash would count against its record. */
     private CompletableFuture<?> isolatedCommit = CompletableFuture.completedFuture(true);
 
-    Backlogs(Turn.Context context, Executor executor, ListenerReport report, Commits commits, Isolation isolation) {
+    Backlogs(
+            Turn.Context context,
+            Executor executor,
+            ListenerReport report,
+            Commits commits,
+            Isolation isolation,
+            ToIntFunction<TopicPartition> leaderEpochs) {
         this.context = context;
         this.settings = context.settings();
         this.executor = executor;
         this.report = report;
         this.commits = commits;
         this.isolation = isolation;
+        this.leaderEpochs = leaderEpochs;
     }
 
     /** Thread-safe. */
@@ -142,7 +151,7 @@ final class Backlogs implements RecordHandler {
         assigned = partitions.stream()
                 .map(name -> known.computeIfAbsent(name, key -> new Backlog(name, context)))
                 .toList();
-        assigned.forEach(Backlog::onAssigned);
+        assigned.forEach(backlog -> backlog.onAssigned(leaderEpochs.applyAsInt(backlog.name())));
         places.clear();
         active.clear();
         for (Backlog backlog : assigned) {
@@ -212,7 +221,7 @@ final class Backlogs implements RecordHandler {
             last = backlog;
         }
         final boolean wasEmpty = backlog.isEmpty();
-        usedBytes += backlog.add(record.toRecord());
+        usedBytes += backlog.add(record.toRecord(), Objects.requireNonNull(consumer));
         busy += wasEmpty && backlog.turn() == null ? 1 : 0;
         if (isFull()) {
             // Ends the poll. A pause would let the consumer discard what it has fetched.
@@ -253,11 +262,15 @@ final class Backlogs implements RecordHandler {
                     throw new Outputs.UnknownOutcomeException(error);
                 }
                 replaceMark(backlog, turn);
+                if (backlog.retry() != null) {
+                    backlog.refetchAfterElection(
+                            Objects.requireNonNull(consumer), leaderEpochs.applyAsInt(backlog.name()));
+                }
             } else if (turn != null && nowNs - turn.startNs() >= SLICE_NS) {
                 turn.stop();
                 if (turn.isOverdue(nowNs)) {
                     overdue++;
-                    backlog.onOverdue(turn, report, nowNs);
+                    turn.logOverdue(report, nowNs);
                 }
             }
         }

@@ -80,15 +80,16 @@ final class CrashSearch {
         return isSingle ? 1 : settings.batchSize() * Math.max(1, STEP_RECORDS / settings.batchSize());
     }
 
-    /** Begins a turn over these offsets, both inclusive. Returns null if it need not store a mark. */
+    /** Begins a turn from a position to an offset, inclusive. Returns null if it need not store a mark. */
     @Nullable
-    Mark begin(long first, long last, long nowNs) {
+    Mark begin(OffsetAndMetadata start, long last, long nowNs) {
+        final long first = start.offset();
         if (stepsLeft == 0) {
-            return needsMark ? new Mark(new OffsetAndMetadata(first, metadata()), false, false) : null;
+            return needsMark ? new Mark(Positions.with(start, metadata()), false, false) : null;
         }
         stepsLeft -= recordsMax(first, nowNs) > 1 ? 1 : 0;
         final int count = first == last ? crashesAt(first) + 1 : 0;
-        return new Mark(new OffsetAndMetadata(first, PREFIX + (last + 1) + ":" + count), true, count > 1);
+        return new Mark(Positions.with(start, PREFIX + (last + 1) + ":" + count), true, count > 1);
     }
 
     void onMarkStored() {

@@ -68,14 +68,19 @@ final class Dispatcher implements RetryTopics.Watcher {
         final DeadLetterTopic deadLetters = new DeadLetterTopic(admin, settings);
         this.commits = new Commits(report, clock.nanoTime());
         final WaitingRecords waiting = new WaitingRecords(
-                admin, owner.client()::consumer, settings, () -> backlogs().assigned());
+                admin,
+                owner.client()::consumer,
+                owner::epochBefore,
+                settings,
+                () -> backlogs().assigned());
         this.retries = new RetryTopic(admin, owner.clocks(), settings, waiting);
         this.backlogs = new Backlogs(
                 new Turn.Context(settings, handling, outputs, deadLetters, retries, this::signal),
                 executor,
                 report,
                 commits,
-                owner.isolation());
+                owner.isolation(),
+                owner::leaderEpoch);
         this.consumer = owner.client().consumer(settings.consumer());
     }
 
@@ -97,6 +102,13 @@ final class Dispatcher implements RetryTopics.Watcher {
     @Override
     public void onRetryOffsets() {
         retries.onSeen();
+    }
+
+    @Override
+    public void onRecordsLost(RecordsLostException lost) {
+        final TopicPartition name = new TopicPartition(lost.topic(), lost.partition());
+        backlogs.get(name).onRecordsLost(lost.fromOffset(), consumer, clock.nanoTime());
+        report.onRecordsLost(name, lost.fromOffset(), lost.toOffset());
     }
 
     /** Thread-safe. */

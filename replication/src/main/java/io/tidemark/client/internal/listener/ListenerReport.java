@@ -53,6 +53,7 @@ final class ListenerReport {
     private final Counter handled = new Counter();
     private final Counter deadLetters = new Counter();
     private final Counter delayed = new Counter();
+    private final Counter lost = new Counter();
     private final Counter failures = new Counter();
     private volatile long usedBytes;
     private volatile boolean isMember;
@@ -158,6 +159,18 @@ final class ListenerReport {
         final byte[] header = record == null ? null : record.header("traceparent");
         final Matcher parent = TRACEPARENT.matcher(header == null ? "" : new String(header, US_ASCII));
         return parent.lookingAt() ? ", traceId=" + parent.group(1) : "";
+    }
+
+    /** Never omitted, because the line is the only trace of the range. A failure causes one for each partition. */
+    void onRecordsLost(TopicPartition name, long from, long to) {
+        lost.add(to - from);
+        LOG.warn(
+                "records that the listener had read were lost in a power failure or an unclean election, and it"
+                        + " continues at the first lost offset: {}{}, lostFrom={}, lostTo={}",
+                settings.describe(),
+                position(name),
+                from,
+                to);
     }
 
     void onHalted(TopicPartition name, TidemarkException failure, long nowNs) {
@@ -310,6 +323,7 @@ final class ListenerReport {
         snapshot.add(MetricName.LISTENER_DEAD_LETTERS, status.deadLetters(), labels);
         snapshot.add(MetricName.LISTENER_RECORDS_DELAYED, delayed.get(), labels);
         snapshot.add(MetricName.LISTENER_RECORDS_WAITING, waiting, labels);
+        snapshot.add(MetricName.LISTENER_RECORDS_LOST, lost.get(), labels);
         snapshot.add(MetricName.LISTENER_FAILURES, failures.get(), labels);
         snapshot.add(MetricName.LISTENER_BUFFER_USED_BYTES, usedBytes, labels);
         snapshot.max(MetricName.LISTENER_STUCK, status.isHealthy() ? 0 : 1, labels);

@@ -5,8 +5,11 @@ import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.Topic;
+import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.EpochSearch;
 import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.log.TopicPartition;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -70,6 +73,20 @@ public final class Listeners {
 
     ClientAgent.Clocks clocks() {
         return agent.started().join().clocks();
+    }
+
+    /** Returns a partition's leader epoch in the client's metadata, or -1. */
+    int leaderEpoch(TopicPartition name) {
+        final TopicDescription topic = agent.view().topic(name.topic());
+        return topic == null || name.partition() >= topic.partitions().size()
+                ? -1
+                : topic.partitions().get(name.partition()).leaderEpoch();
+    }
+
+    /** Asks the leader for the epoch of the record before an offset. Returns -1 if it has none or does not reply. */
+    int epochBefore(TopicPartition name, long offset) {
+        final ClientAgent.Context context = agent.started().join();
+        return agent.await(agent.inspect(() -> EpochSearch.epochBefore(context, name, offset)));
     }
 
     boolean isClientThread() {

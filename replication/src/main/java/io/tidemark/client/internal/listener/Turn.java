@@ -12,6 +12,7 @@ import io.tidemark.log.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -84,6 +85,9 @@ final class Turn implements Runnable {
 
     private @Nullable CompletableFuture<?> markCommit;
     private long sentBytes;
+
+    /** Dispatcher's thread only. */
+    private boolean isOverdueLogged;
 
     /**
      * Creates a turn on the dispatcher's thread.
@@ -185,7 +189,9 @@ final class Turn implements Runnable {
 
     private OffsetAndMetadata positionAt(int index, GroupPositions end) {
         final String metadata = end.offsets().values().iterator().next().metadata();
-        return new OffsetAndMetadata(records.get(index).offset(), metadata);
+        // Only a step commits without a handled record, and it has a mark.
+        return Positions.with(
+                index == 0 ? Objects.requireNonNull(mark).position() : Positions.after(records, index), metadata);
     }
 
     private void commit(List<ProducerRecord> sends, GroupPositions member, OffsetAndMetadata position) {
@@ -302,6 +308,14 @@ final class Turn implements Runnable {
         return !hasWorkerLeft && !records.isEmpty() && Deadlines.passed(nowNs, overdueNs);
     }
 
+    /** Logs an overdue turn once. */
+    void logOverdue(ListenerReport report, long nowNs) {
+        if (!isOverdueLogged) {
+            isOverdueLogged = true;
+            report.onOverdue(asFailure(nowNs), nowNs);
+        }
+    }
+
     /** Describes an overdue turn, with the stack of its worker. Thread-safe. */
     ListenerStatus.Failure asFailure(long nowNs) {
         final ConsumedRecord record = records.get(Math.min(handled.get(), records.size() - 1));
@@ -362,22 +376,14 @@ final class Turn implements Runnable {
         return records;
     }
 
-    /** Returns the offset of the first record that the dispatcher must not commit yet. */
-    long uncommittableOffset() {
-        final int count = positions == null ? completed.get() : 0;
-        return count < records.size() ? records.get(count).offset() : lastOffset() + 1;
-    }
-
-    long lastOffset() {
-        return records.get(records.size() - 1).offset();
+    /** Returns the number of records whose offsets the dispatcher may commit while the turn runs. */
+    int committable() {
+        return positions == null ? completed.get() : 0;
     }
 
     /** Returns the number of records that need no further turn. */
     int finished() {
-        if (sendFailure == null) {
-            return handled.get();
-        }
-        return positions == null ? completed.get() : 0;
+        return sendFailure == null ? handled.get() : committable();
     }
 
     /** Returns why the sends or the transaction have failed, or null. */

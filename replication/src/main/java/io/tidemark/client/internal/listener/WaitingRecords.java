@@ -15,6 +15,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongBinaryOperator;
 import java.util.function.Supplier;
+import java.util.function.ToIntBiFunction;
 import java.util.stream.Collectors;
 
 /** Counts the records in a member's partitions of its retry topic, and deletes the finished ones. Thread-safe. */
@@ -30,6 +31,7 @@ public final class WaitingRecords {
 
     private final Admin admin;
     private final Function<ConsumerConfig, Consumer> newConsumer;
+    private final ToIntBiFunction<TopicPartition, Long> epochBefore;
     private final ListenerSettings settings;
     private final Supplier<List<Backlog>> assigned;
     private final Map<TopicPartition, Count> counts = new ConcurrentHashMap<>();
@@ -37,10 +39,12 @@ public final class WaitingRecords {
     WaitingRecords(
             Admin admin,
             Function<ConsumerConfig, Consumer> newConsumer,
+            ToIntBiFunction<TopicPartition, Long> epochBefore,
             ListenerSettings settings,
             Supplier<List<Backlog>> assigned) {
         this.admin = admin;
         this.newConsumer = newConsumer;
+        this.epochBefore = epochBefore;
         this.settings = settings;
         this.assigned = assigned;
     }
@@ -69,15 +73,24 @@ public final class WaitingRecords {
                         partition, recount(partition, start, from, Math.max(from, ends.getOrDefault(partition, 0L))));
             });
             committed.forEach((partition, at) -> {
-                // An offset that was reset, or that a log has lost, is no proof that the records below it are finished.
+                // An offset that was reset is no proof that the records below it are finished.
                 final long end = Math.min(
                         at.offset(),
                         Objects.requireNonNull(owned.get(partition)).finishedBelow());
-                if (end > starts.getOrDefault(partition, 0L)) {
+                if (end > starts.getOrDefault(partition, 0L) && isInLog(partition, at)) {
                     admin.deleteRecords(partition.topic(), partition.partition(), end);
                 }
             });
         }
+    }
+
+    /**
+     * Returns false if the log may have lost records below the position. A listener does not notice that while its
+     * first copy waits, and the offsets that it has finished may by then hold new copies, which have a later epoch.
+     */
+    private boolean isInLog(TopicPartition partition, OffsetAndMetadata position) {
+        final int epoch = epochBefore.applyAsInt(partition, position.offset());
+        return epoch >= 0 && epoch <= position.leaderEpoch();
     }
 
     /** Transactions also use offsets for markers, so this reads what has arrived and left since the last round. */

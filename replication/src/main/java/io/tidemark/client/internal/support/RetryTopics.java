@@ -3,6 +3,7 @@ package io.tidemark.client.internal.support;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.IncrementalRebalanceListener;
+import io.tidemark.client.RecordsLostException;
 import java.util.UUID;
 
 /** The names of the topics in which failed records wait. Stored records depend on them, so they must not change. */
@@ -12,13 +13,16 @@ public final class RetryTopics {
 
     private static final int READABLE_LENGTH_MAX = 190;
 
-    /** The rebalance listener of a listener's own consumer. No other consumer treats a retry topic specially. */
+    /** The rebalance listener of a listener's own consumer. No other treats a retry topic or a loss specially. */
     public interface Watcher extends IncrementalRebalanceListener {
         /** Returns the topic that is read from its beginning, whatever the reset policy is. */
         String retryTopic();
 
         /** The group has offsets for that topic. Called on the client's thread. */
         void onRetryOffsets();
+
+        /** Delivered records were lost, and the consumer has moved to the first lost offset. Called during a poll. */
+        void onRecordsLost(RecordsLostException lost);
     }
 
     private RetryTopics() {}

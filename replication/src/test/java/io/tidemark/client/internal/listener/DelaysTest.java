@@ -7,6 +7,7 @@ import io.tidemark.client.BatchHandler;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.client.internal.agent.ClientAgent;
@@ -56,16 +57,20 @@ class DelaysTest {
         Handling<String> handling = new Handling<>(ValueCodec.utf8(), handler, null, new AtomicBoolean());
         Turn.Context context = new Turn.Context(SETTINGS, handling, null, null, retries, () -> {});
         ListenerReport report = new ListenerReport(SETTINGS, 0);
-        Backlogs backlogs = new Backlogs(context, Runnable::run, report, null, new Isolation(nowNs -> false));
+        Backlogs backlogs =
+                new Backlogs(context, Runnable::run, report, null, new Isolation(nowNs -> false), name -> 0);
         Consumer idle = (Consumer) Proxy.newProxyInstance(
-                Consumer.class.getClassLoader(), new Class<?>[] {Consumer.class}, (proxy, method, arguments) -> null);
+                Consumer.class.getClassLoader(),
+                new Class<?>[] {Consumer.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("positionWithEpoch") ? new OffsetAndMetadata(0) : null);
         List<TopicPartition> names =
                 List.of(new TopicPartition("in", 0), new TopicPartition("retry", 0), new TopicPartition("retry", 1));
         backlogs.assign(idle, names);
         for (TopicPartition name : names) {
             for (int offset = 0; offset < 6; offset++) {
                 RecordPosition position = new RecordPosition(name.topic(), name.partition(), offset);
-                backlogs.get(name).add(new ConsumedRecord(position, 0, 0, null, null, List.of()));
+                backlogs.get(name).add(new ConsumedRecord(position, 0, 0, null, null, List.of()), idle);
             }
         }
         return backlogs;
