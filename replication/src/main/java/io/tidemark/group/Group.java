@@ -226,12 +226,14 @@ final class Group {
             offeredIds.add(offered, nowMs + join.sessionTimeoutMs());
             reply.accept(
                     error(ErrorCode.MEMBER_ID_REQUIRED, "memberId=" + offered).withMemberId(offered));
-        } else if (incremental != null) {
-            String memberId = join.memberId().isEmpty() ? newId.get() : join.memberId();
-            incremental.admit(known, new Member(memberId, join, Member.NO_BYTES), usable.get(), reply, nowMs);
-        } else if (known == null) {
-            String memberId = join.memberId().isEmpty() ? newId.get() : join.memberId();
-            add(new Member(memberId, join, Member.NO_BYTES), reply, nowMs);
+        } else if (incremental != null || known == null) {
+            Member member =
+                    new Member(join.memberId().isEmpty() ? newId.get() : join.memberId(), join, Member.NO_BYTES);
+            if (incremental != null) {
+                incremental.admit(known, member, usable.get(), reply, nowMs);
+            } else {
+                add(member, reply, nowMs);
+            }
         } else if (isNew) {
             replace(known, new Member(newId.get(), join, known.assignment), reply, nowMs);
         } else {

@@ -76,7 +76,7 @@ class PlainConsumerRebalanceTest extends ListenerCase {
     /** Returns a new member at its first assignment. The sessions of its predecessors have ended one by one. */
     private Consumer replaceTwoStoppedMembers() {
         // A static member does not leave when it closes. The ranges follow the order of the instance ids.
-        try (Consumer first = subscribe(config().groupInstanceId("a").sessionTimeout(Duration.ofMillis(1000)));
+        try (Consumer first = subscribe(config().groupInstanceId("a").sessionTimeout(Duration.ofSeconds(1)));
                 Consumer second = subscribe(config().groupInstanceId("b").sessionTimeout(Duration.ofMillis(500)))) {
             pollUntil(
                     List.of(first, second),
