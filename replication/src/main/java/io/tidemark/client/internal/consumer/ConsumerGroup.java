@@ -93,10 +93,6 @@ final class ConsumerGroup {
         starts.onSubscribed(newListener);
     }
 
-    boolean isRetryTopic(String topic) {
-        return starts.isRetryTopic(topic);
-    }
-
     void unsubscribe() {
         try {
             release();

@@ -68,8 +68,8 @@ final class GroupStarts {
         watcher = listener instanceof RetryTopics.Watcher wanted ? wanted : null;
     }
 
-    /** Returns whether this is a listener's consumer, whose failed records wait in the topic. Thread-safe. */
-    boolean isRetryTopic(String topic) {
+    /** Returns whether this is a listener's consumer, whose failed records wait in the topic. */
+    private boolean isRetryTopic(String topic) {
         final RetryTopics.Watcher owner = watcher;
         return owner != null && owner.retryTopic().equals(topic);
     }
