@@ -33,6 +33,47 @@ final class AbsenceScenarios {
         }
     }
 
+    /** Broker 2 crashes before it has checkpointed a high watermark that covers its tail. */
+    void shouldHoldAPartitionIfNeitherOfTwoTailsIsKnownToBeCommitted() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = repairConflictingTails(run, 0);
+            demand("C-10", topic.isHeld(), "waits: " + topic);
+            run.bringBack();
+            topic.check();
+            demand("C-10", topic.state().lossEpoch() < 0, "no loss: " + topic);
+        }
+    }
+
+    void shouldResumeWithTheCommittedOneOfTwoTails() {
+        try (Absence run = new Absence()) {
+            RollbackTopic topic = repairConflictingTails(run, 6 * SECOND_NS);
+            topic.commit();
+            run.bringBack();
+            expectWhole(topic);
+        }
+    }
+
+    /** Broker 1 dies with an uncommitted record. The others commit records at its offset, and die some time later. */
+    private static RollbackTopic repairConflictingTails(Absence run, long laterNs) {
+        RollbackTopic topic = run.create("a", 2, 1, 2, 3);
+        run.backUp();
+        run.scenario.isolate(run.broker(1));
+        topic.send();
+        run.scenario.runFor(SECOND_NS / 10);
+        run.broker(1).kill();
+        run.scenario.heal(run.broker(1));
+        topic.commit();
+        run.scenario.runFor(laterNs);
+        run.broker(2).kill();
+        run.third.kill();
+        run.repair();
+        demand(
+                "L-20",
+                !topic.isHeld() || topic.hasUndecidedConflict(List.of(run.broker(1), run.broker(2))),
+                "resumes with enough replicas: " + topic);
+        return topic;
+    }
+
     void shouldHoldOnlyThePartitionsThatNeedTheAbsentBroker() {
         try (Absence run = new Absence()) {
             RollbackTopic shared = run.create("shared", 1, 3, 1);

@@ -7,6 +7,7 @@ import io.tidemark.metadata.StoreMarker;
 import io.tidemark.move.Store;
 import io.tidemark.rebuild.Plan;
 import io.tidemark.rebuild.RepairSteps;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -140,6 +141,11 @@ final class RestoreFaults implements FaultFamily {
 
     /** Consents to the repair or the partitions that wait, as the command does. */
     static void decide(SimCluster cluster, Set<Integer> lostBrokers) {
+        decide(cluster, lostBrokers, cluster.oracle().admin().deletedIds().toList());
+    }
+
+    /** Of two topics with one name, gives up the one whose id is unwanted. */
+    static void decide(SimCluster cluster, Set<Integer> lostBrokers, List<String> unwantedIds) {
         command(cluster, store -> {
             RepairSteps round = RepairSteps.current(store).join().orElseThrow();
             Plan plan = round.decide(lostBrokers, Set.of(), 0, dryRun -> false, progress -> {})
@@ -149,9 +155,7 @@ final class RestoreFaults implements FaultFamily {
                     plan.missing().isEmpty()
                             && !(plan.risks().isEmpty() && plan.conflicts().isEmpty()),
                     "only a risk stops a repair: missing=" + plan.missing());
-            Set<UUID> deleted = cluster.oracle()
-                    .admin()
-                    .deletedIds()
+            Set<UUID> deleted = unwantedIds.stream()
                     .filter(id -> plan.conflicts().toString().contains(id))
                     .map(UUID::fromString)
                     .collect(Collectors.toSet());

@@ -109,6 +109,12 @@ final class RetentionRules {
                 onLeader(view, state.lossEpoch());
             }
         }
+        // A leader may append and die between two checks. Its followers count those records against their limits.
+        replicas.forEach((broker, view) -> {
+            if (isChecked(broker, view, state) && view.leaderEpoch() == state.leaderEpoch()) {
+                onWritten(view.logEndOffset(), nowMs());
+            }
+        });
         lastSeen.keySet().removeIf(SimProcess::isDead);
         for (SimBroker broker : cluster.brokers()) {
             SimBroker.BrokerProcess process = broker.process();
@@ -130,12 +136,16 @@ final class RetentionRules {
             boolean hasSizeLimit = broker.limits.hasSizeLimit() || (before != null && before.limits.hasSizeLimit());
             long own = hasSizeLimit ? start : expiredBelow(broker);
             mayLackBelow.merge(broker.id, Math.max(own, copiedFrom), Math::max);
-            if (state.lossEpoch() == lossEpoch
-                    && !cluster.oracle().repairs().isRolledBack()
-                    && SeenRecord.incarnationIn(state.isr(), broker.id) == view.incarnation()) {
+            if (isChecked(broker, view, state)) {
                 checkMember(broker, view);
             }
         });
+    }
+
+    private boolean isChecked(SimBroker broker, ReplicaView view, SeenRecord state) {
+        return state.lossEpoch() == lossEpoch
+                && !cluster.oracle().repairs().isRolledBack()
+                && SeenRecord.incarnationIn(state.isr(), broker.id) == view.incarnation();
     }
 
     private void checkMember(SimBroker broker, ReplicaView view) {

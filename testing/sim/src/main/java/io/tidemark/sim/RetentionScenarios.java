@@ -88,6 +88,26 @@ final class RetentionScenarios {
         demand("L-13", bulk.logStart(follower) == 2, "the records have expired");
     }
 
+    // D-15: the leader appends a burst and loses power between two checks. With those records, a follower's log can
+    // do without its first segment, but not without the second.
+    void shouldCountTheRecordsThatWereAppendedJustBeforeACrash(Scenario scenario) {
+        RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);
+        BrokerLimits limits = new BrokerLimits(Long.MAX_VALUE, BrokerLimits.USUAL.retentionMs(), 100_000);
+        scenario.cluster.brokers().forEach(broker -> limit(scenario, bulk, broker, limits));
+        SimBroker failed = bulk.leader();
+        SimBroker follower = scenario.replica(0, failed);
+        bulk.commit(100);
+        long checkedMs = bulk.rules.nowMs();
+        scenario.stepUntil("the next check", () -> bulk.rules.nowMs() > checkedMs);
+        for (int i = 0; i < 45; i++) {
+            bulk.send();
+        }
+        scenario.stepUntil("the commit", () -> bulk.logEnd() == 145);
+        scenario.powerOff(failed);
+        scenario.runFor(2 * SECOND_NS);
+        demand("L-13", bulk.logStart(follower) > 0, "the follower deletes before the next election");
+    }
+
     // D-15: two brokers get a short default while the third is down, so they never see its own.
     void shouldKeepTheRecordsOfABrokerWithAnUnknownDefault(Scenario scenario) {
         RetentionWorkload bulk = new RetentionWorkload(scenario.cluster);

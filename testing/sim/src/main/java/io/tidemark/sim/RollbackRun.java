@@ -4,9 +4,9 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
 
 import io.tidemark.client.internal.SteppedClient;
+import io.tidemark.wire.GroupsTopic;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -74,6 +74,8 @@ final class RollbackRun {
         }
         Runnable finishWorkload = startWorkload();
         scenario.runFor(2 * SECOND_NS);
+        // A second history would otherwise create that topic again, and the repair would wait for an operator (R38).
+        scenario.await("the groups' topic", () -> cluster.oracle().admin().exists(GroupsTopic.NAME));
         StoreBackup backup = StoreBackup.of(cluster);
         for (int i = random.nextInt(1, 7); i > 0; i--) {
             change();
@@ -224,13 +226,13 @@ final class RollbackRun {
         // A broker that has returned during the repair may be late for it.
         cluster.await(
                 10 * SECOND_NS, () -> running().stream().allMatch(each -> absent.contains(each) || isRegistered(each)));
-        // An absent replica may have helped to commit either of two conflicting tails.
         List<SimBroker> reporting = cluster.brokers().stream()
                 .filter(each -> !absent.contains(each))
                 .toList();
-        if (topic.isHeld()
-                && (state.canSplit() || (rules.hasSecondHistory() && missing > 0))
-                && hasConflict(topic.log, reporting)) {
+        boolean mayHold = state.canSplit()
+                ? RollbackTopic.firstConflict(topic.log, reporting).isPresent()
+                : missing > 0 && topic.hasUndecidedConflict(reporting);
+        if (topic.isHeld() && mayHold) {
             return;
         }
         demand("L-20", !isFenced() && topic.exists() && !topic.isHeld(), "resumes with enough replicas: " + topic);
@@ -273,7 +275,7 @@ final class RollbackRun {
         // With min ISR 1, or after a power failure, one copy of a tail may be all that is left of a commit.
         doubt((log, state) -> state.isHeld()
                 && (state.canSplit() || powerFailures(state) > 0)
-                && hasConflict(log, cluster.brokers()));
+                && RollbackTopic.firstConflict(log, cluster.brokers()).isPresent());
         states().forEach((log, state) ->
                 demand("L-20", !state.isHeld() || isDoubtful(log, state), log + " resumes without consent: " + state));
         if (cluster.oracle().admin().living().stream().anyMatch(SeenRecord::isHeld)) {
@@ -321,14 +323,6 @@ final class RollbackRun {
     /** A partition that has resumed with one member has not met its min ISR since, so one failure is a risk (R40). */
     private boolean dependsOnOneReplica(SeenRecord state) {
         return state.isr().size() + state.elr().size() == 1 && powerFailures(state) > 0;
-    }
-
-    /** Returns whether two of these brokers have different batches at one offset in their files. */
-    private static boolean hasConflict(String log, List<SimBroker> brokers) {
-        Map<Long, SeenBatch> first = new HashMap<>();
-        return brokers.stream()
-                .flatMap(broker -> broker.batchesOf(log).stream())
-                .anyMatch(batch -> !batch.isSameAs(first.computeIfAbsent(batch.base(), base -> batch)));
     }
 
     private long powerFailures(SeenRecord state) {

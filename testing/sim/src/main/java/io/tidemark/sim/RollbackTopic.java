@@ -5,7 +5,10 @@ import static io.tidemark.sim.Scenario.demand;
 
 import io.tidemark.client.NewTopic;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
@@ -134,6 +137,29 @@ final class RollbackTopic {
     private boolean isRegistered(SeenRecord.Member member) {
         SeenBroker process = cluster.oracle().registered().get(member.broker());
         return process != null && process.incarnation() == member.incarnation();
+    }
+
+    /** Returns the first offset at which two of these brokers have different batches in their files. */
+    static OptionalLong firstConflict(String log, List<SimBroker> brokers) {
+        Map<Long, SeenBatch> first = new HashMap<>();
+        return brokers.stream()
+                .flatMap(broker -> broker.batchesOf(log).stream())
+                .filter(batch -> !batch.isSameAs(first.computeIfAbsent(batch.base(), base -> batch)))
+                .mapToLong(SeenBatch::base)
+                .min();
+    }
+
+    /**
+     * Returns whether an absent replica may have helped to commit either of two conflicting tails (R40). Without a
+     * second history, a high watermark above the conflict shows which one it was.
+     */
+    boolean hasUndecidedConflict(List<SimBroker> reporting) {
+        OptionalLong conflict = firstConflict(log, reporting);
+        return conflict.isPresent()
+                && (cluster.oracle().repairs().hasSecondHistory()
+                        || reporting.stream()
+                                .flatMap(broker -> broker.replicas(id).stream())
+                                .allMatch(view -> view.highWatermark() <= conflict.getAsLong()));
     }
 
     boolean hasStray() {

@@ -8,6 +8,10 @@ import io.tidemark.client.Acks;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.internal.SteppedClient;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.GroupsTopic;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -49,6 +53,38 @@ final class SplitScenarios {
         try (Scenario scenario = new Scenario(3, 3, 2)) {
             split(scenario, Acks.LEADER);
             expectFirstSide(scenario);
+        }
+    }
+
+    /** R38: the backup lacks the groups' topic, so each side creates one. Only an operator may give one up. */
+    void shouldAskWhichOfTwoGroupsTopicsToKeep() {
+        try (Scenario scenario = new Scenario(3, 3, 2)) {
+            SimCluster cluster = scenario.cluster;
+            StoreBackup backup = StoreBackup.of(cluster);
+            SimBroker alone = scenario.replica(0, scenario.leader(), scenario.controller());
+            scenario.kill(alone);
+            scenario.awaitUnregistered(alone);
+            GroupOffset offset =
+                    new GroupOffset(SimClient.TOPIC, cluster.oracle().admin().idOf(SimClient.TOPIC), 0, 7, -1, "");
+            GroupScenarios.ask(scenario, new GroupRequest.Commit("g", GroupRequest.Membership.NONE, List.of(offset)));
+            scenario.runFor(SECOND_NS);
+            cluster.brokers().forEach(SimBroker::kill);
+            cluster.oracle().repairs().beginSplit();
+            RestoreScenarios.restoreRunningCluster(scenario, backup);
+            scenario.start(alone);
+            var unused = cluster.addClient().client().group(new GroupRequest.FetchOffsets("g"));
+            String topicKey = "/brokers/topics/" + GroupsTopic.NAME + "/topic";
+            scenario.await(
+                    "a second topic", () -> !cluster.store().text(topicKey).isEmpty());
+            String secondId = Json.text(Json.object(cluster.store().text(topicKey)), "topicId");
+            scenario.runFor(SECOND_NS);
+
+            cluster.brokers().stream().filter(broker -> broker != alone).forEach(scenario::start);
+            RestoreScenarios.awaitReason(scenario, alone, "two topics have one name");
+            RestoreFaults.decide(cluster, Set.of(), List.of(secondId));
+            RestoreScenarios.awaitRepair(scenario);
+            GroupReply stored = GroupScenarios.ask(scenario, new GroupRequest.FetchOffsets("g"));
+            demand("C-10", stored.offsets().equals(List.of(offset)), "the first side's offsets: " + stored);
         }
     }
 
