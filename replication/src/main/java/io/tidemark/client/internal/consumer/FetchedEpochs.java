@@ -69,6 +69,13 @@ final class FetchedEpochs {
         }
     }
 
+    /** Returns {@link #lostFrom}, and notes the epoch before that offset if the leader's reply tells it. */
+    long onDiverged(long endOffset, int commonEpoch) {
+        final long from = lostFrom(endOffset, commonEpoch);
+        beforeLoss = from == endOffset ? commonEpoch : NO_EPOCH;
+        return from;
+    }
+
     /**
      * Returns the first fetched offset that the leader lacks, at most {@code endOffset}.
      *

@@ -383,7 +383,7 @@ final class Fetcher {
         } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
             stop(partition, FetchFailures.outOfRange(partition, reply.logStartOffset(), reply.highWatermark()));
         } else if (code == ErrorCode.RECORDS_LOST) {
-            onDiverged(partition, reply.lostFrom(), reply.lostAfterEpoch());
+            onDiverged(partition, fetch.epochs.onDiverged(reply.lostFrom(), reply.lostAfterEpoch()));
         } else if (code == ErrorCode.CORRUPT_BATCH) {
             // The leader's own log is corrupt, and an operator may have to restore it.
             onDenied(partition, FetchFailures.cannotRead(partition, code, reply.message()));
@@ -404,13 +404,11 @@ final class Fetcher {
         }
     }
 
-    private void onDiverged(AssignedPartition partition, long commonEnd, int commonEpoch) {
-        final long from = partition.fetch.epochs.lostFrom(commonEnd, commonEpoch);
+    private void onDiverged(AssignedPartition partition, long from) {
         if (partition.fetch.epochs.wasSkipped(from)) {
             // Everything that was read is intact; its epoch merely ended before the offset of a forward seek.
             partition.fetch.epochs.restart(List.of(), partition.fetch.offset());
         } else {
-            partition.fetch.epochs.beforeLoss = from == commonEnd ? commonEpoch : FetchedEpochs.NO_EPOCH;
             stop(
                     partition,
                     new RecordsLostException(partition.topic(), partition.partition(), from, partition.fetch.offset()));

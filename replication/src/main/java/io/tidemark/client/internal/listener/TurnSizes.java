@@ -1,6 +1,6 @@
 package io.tidemark.client.internal.listener;
 
-/** Limits the turns of a partition after a failure, to find a bad record or a size that fits. Dispatcher's thread only. */
+/** Limits the turns of a failing partition, to find a bad record or a size that fits. Dispatcher's thread only. */
 final class TurnSizes {
     /** A halved size doubles after about this many batches, because most failures do not depend on the size. */
     private static final long BATCHES_PER_SIZE = 2;
