@@ -354,7 +354,9 @@ public final class ConsumeService {
                 + " position=" + consume.fetchOffset + ", leader="
                 + leader.state().leader().broker() + ", minIsr="
                 + leader.state().effectiveMinIsr()
-                + "; start the missing brokers, or lower the topic's min ISR if they are lost";
+                + (leader.state().hasMinIsr()
+                        ? "; the read continues when its followers have fetched"
+                        : "; start the missing brokers, or lower the topic's min ISR if they are lost");
     }
 
     private boolean tryReplyAsFollower(

@@ -5,8 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.tidemark.client.Client;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.Listener;
+import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.Message;
+import io.tidemark.client.MissedTombstonesException;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OffsetReset;
@@ -48,6 +52,7 @@ class ListenerLossTest {
     private final List<String> handled = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Boolean> isHolding = new CompletableFuture<>();
     private final CompletableFuture<Boolean> mayContinue = new CompletableFuture<>();
+    private final AtomicBoolean isDown = new AtomicBoolean(true);
     private Cluster cluster;
     private Client client;
     private int[] brokers;
@@ -112,10 +117,10 @@ class ListenerLossTest {
                     holdAt("old " + slow, message);
                     copy(message);
                 });
-        await("the start", () -> !listener.status().partitions().isEmpty() && lag() == 0);
+        await("the start", () -> metric("consumer.lag.records") == 0);
         send("old", 0, 10);
         isHolding.join();
-        await("the buffered records", () -> lag() == 0);
+        await("the buffered records", () -> metric("consumer.records.consumed") == 10);
         losePower("in", 4);
         send("new", 4, 14);
         await("the loss", () -> lostMetric() == 6);
@@ -194,27 +199,119 @@ class ListenerLossTest {
                 handled);
     }
 
-    // Record 4 keeps failing. If the loss begins at its offset, no leader reports it.
+    // Record 4 keeps failing, so its partition is paused.
     @ParameterizedTest
-    @ValueSource(ints = {2, 4})
-    void shouldGiveUpALostRecordAndCountNoAttemptAgainstTheNewOne(int lostFrom) throws IOException {
+    @ValueSource(ints = {2, 6})
+    void shouldNoticeALossWhileARecordFails(int lostFrom) throws IOException {
+        start(1);
+        send("old", 0, 10);
+        startFailingAt("old 4");
+        losePower("in", lostFrom);
+        send("new", lostFrom, 12);
+        await("the loss", () -> lostMetric() == 10 - lostFrom);
+        isDown.set(false);
+
+        awaitCommitted(12);
+        assertEquals(values("old", 0, Math.max(4, lostFrom)), handled.subList(0, Math.max(4, lostFrom)));
+        assertEquals(values("new", lostFrom, 12), handled.subList(Math.max(4, lostFrom), handled.size()));
+    }
+
+    // The rebalance drops the record and keeps its retry. The loss begins at the committed offset, so none is reported.
+    @Test
+    void shouldCountNoAttemptOfALostRecordAgainstTheNewOne() throws IOException {
         start(1);
         send("old", 0, 5);
         Listener listener = listen(false)
                 .attempts(Integer.MAX_VALUE, Duration.ZERO)
                 .start(message -> {
                     failAt("old 4", message);
-                    handled.add(message.value() + (message.attempt() == 1 ? "" : " again"));
+                    handled.add(message.value() + " attempt " + message.attempt());
                 });
         await("the failure", () -> !listener.status().failures().isEmpty());
         listener.pause();
-        losePower("in", lostFrom);
-        send("new", lostFrom, 6);
-        listener.resume();
+        awaitCommitted(4);
+        try (Consumer other =
+                client.consumer(ConsumerConfig.builder().groupId("g").build())) {
+            // Until this member polls again, the next rebalance leaves the listener without partitions.
+            other.subscribe("out");
+            await(
+                    "a rebalance",
+                    () -> other.poll(Duration.ofMillis(10)).isEmpty()
+                            && !other.assignment().isEmpty());
+            try (Consumer third =
+                    client.consumer(ConsumerConfig.builder().groupId("g").build())) {
+                third.subscribe("out");
+                await(
+                        "the revocation",
+                        () -> third.poll(Duration.ofMillis(10)).isEmpty()
+                                && listener.status().partitions().isEmpty());
+                listener.resume();
+                losePower("in", 4);
+                send("new", 4, 5);
+                await("the new record", () -> {
+                    other.poll(Duration.ZERO);
+                    third.poll(Duration.ofMillis(10));
+                    return handled.size() == 5;
+                });
+            }
+        }
+        assertEquals("new 4 attempt 1", handled.get(4));
+    }
 
-        awaitCommitted(6);
-        assertEquals(values("new", lostFrom, 6), handled.subList(4, handled.size()));
-        assertEquals(List.of(), listener.status().failures());
+    @Test
+    void shouldKeepDeletedRecordsInItsBufferThroughAnElection() throws IOException {
+        start(1);
+        send("old", 0, 10);
+        startFailingAt("old 2");
+        client.admin().deleteRecords("in", 0, 4);
+        long buffered = metric("listener.buffer.used.bytes");
+        cluster.close(1);
+        cluster.start(1);
+        send("old", 10, 11);
+        await("the check's record", () -> metric("listener.buffer.used.bytes") > buffered);
+        isDown.set(false);
+
+        awaitCommitted(11);
+        assertEquals(values("old", 0, 11), handled);
+    }
+
+    // Each value fills a segment. The listener has handled key "a", and misses its tombstone while "b" fails.
+    @Test
+    @Tag("long")
+    void shouldStillNoticeAMissedTombstoneAfterAnElection() {
+        start(1);
+        client.admin()
+                .alterTopic(
+                        "in",
+                        Map.of(
+                                "cleanup.policy",
+                                "compact",
+                                "segment.bytes",
+                                "1024",
+                                "min.cleanable.dirty.ratio",
+                                "0",
+                                "delete.retention.ms",
+                                "0"));
+        String padding = "x".repeat(2000);
+        Producer producer = client.producer();
+        Stream.of("a", "b").forEach(key -> producer.send(IN, key, key + padding).join());
+        Listener listener = startFailingAt("b" + padding);
+        // More than the consumer fetches ahead.
+        Stream.of("c", "d", "e", "f")
+                .forEach(key -> producer.send(IN, key, padding).join());
+        producer.send(IN, "a", null).join();
+        await("the tombstone's removal", () -> {
+            producer.send(IN, "g", padding).join();
+            return ListenerCase.read(client, "in").stream().noneMatch(record -> record.key()[0] == 'a');
+        });
+
+        cluster.close(1);
+        cluster.start(1);
+
+        await(
+                "the missed tombstone",
+                () -> listener.status().failures().stream()
+                        .anyMatch(failure -> failure.error() instanceof MissedTombstonesException));
     }
 
     // The group has committed the originals, so the listener's buffer has the only copies.
@@ -234,7 +331,7 @@ class ListenerLossTest {
         send("old", 0, 4);
         isHolding.join();
         awaitCommitted(4);
-        await("the buffered copies", () -> lag() == 0);
+        await("the buffered copies", () -> metric("consumer.records.consumed") == 8);
         losePower(RETRIES, 0);
         await("the loss", () -> lostMetric() == 4);
         send("new", 4, 10);
@@ -249,12 +346,11 @@ class ListenerLossTest {
         assertEquals(List.of(), listener.status().failures());
     }
 
-    // The large copy keeps its partition paused, so the listener commits old offsets before it notices the loss.
+    // The large copy keeps failing, so the committed offset stays one of the lost log.
     @Test
     void shouldNotDeleteNewCopiesAtFinishedOffsets() throws IOException {
         start(1);
         String large = "x".repeat(100_000);
-        AtomicBoolean isDown = new AtomicBoolean(true);
         send("old", 0, 2);
         client.producer().send(IN, null, large).join();
         try (Listener first =
@@ -314,6 +410,21 @@ class ListenerLossTest {
     private Listener.Builder<String> listen(boolean isTransactional) {
         Listener.Builder<String> builder = client.listen(IN, "g");
         return isTransactional ? builder.transactional() : builder;
+    }
+
+    /** Returns once the value has failed. It keeps failing while {@link #isDown}. */
+    private Listener startFailingAt(String value) {
+        Listener listener = listen(false)
+                .temporaryError(IOException.class)
+                .backoff(Duration.ZERO)
+                .start(message -> {
+                    if (isDown.get()) {
+                        failAt(value, message);
+                    }
+                    handled.add(message.value());
+                });
+        await("the failure", () -> listener.status().state() == ListenerStatus.State.STUCK);
+        return listener;
     }
 
     private void copy(Message<String> message) {
@@ -378,11 +489,7 @@ class ListenerLossTest {
         return metric("listener.records.lost");
     }
 
-    /** Returns -1 until the listener's consumer has a reply. */
-    private long lag() {
-        return metric("consumer.lag.records");
-    }
-
+    /** Returns -1 if the client does not have the metric yet. */
     private long metric(String name) {
         return client.metrics().stream()
                 .filter(metric -> metric.name().endsWith(name))

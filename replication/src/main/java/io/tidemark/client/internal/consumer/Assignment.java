@@ -162,15 +162,7 @@ final class Assignment {
     }
 
     void seek(AssignedPartition partition, long offset) {
-        seek(partition, offset, FetchedEpochs.NO_EPOCH);
-    }
-
-    /**
-     * Seeks within the log that was read so far, unless a poll has reported that it changed. Offset 0 and the
-     * placeholders are valid in any log. {@code epoch} is the leader epoch of the record before the offset, or -1.
-     */
-    void seek(AssignedPartition partition, long offset, int epoch) {
-        seek(partition, offset, epoch, true);
+        seek(partition, offset, FetchedEpochs.NO_EPOCH, true);
     }
 
     /** Discards what was fetched after the position, and fetches it again. */
@@ -178,7 +170,14 @@ final class Assignment {
         seek(partition, partition.position(), partition.epoch(), false);
     }
 
-    private void seek(AssignedPartition partition, long offset, int epoch, boolean resetsCheck) {
+    /**
+     * Seeks within the log that was read so far, unless a poll has reported that it changed. Offset 0 and the
+     * placeholders are valid in any log.
+     *
+     * @param epoch the leader epoch of the record before the offset, or -1
+     * @param resetsCheck false for a reader that only continues, and so still needs the tombstones of earlier records
+     */
+    void seek(AssignedPartition partition, long offset, int epoch, boolean resetsCheck) {
         partition.position();
         final boolean recreated = forgetReportedChange(partition);
         final SeenEpochs known = partition.seen();

@@ -60,6 +60,10 @@ final class ChunkReader {
         listener = callbacks instanceof RetryTopics.Watcher watcher ? watcher : null;
     }
 
+    boolean isForListener() {
+        return listener != null;
+    }
+
     /** Returns the number of records delivered. A failure that follows records is left for the next call. */
     int drain(RecordHandler handler) {
         deliveredCount = 0;
@@ -122,7 +126,7 @@ final class ChunkReader {
                 && failure instanceof RecordsLostException lost
                 && !lost.isSalvaged()) {
             partition.failure(failure);
-            assignment.seek(partition, lost.fromOffset());
+            assignment.seek(partition, lost.fromOffset(), FetchedEpochs.NO_EPOCH, false);
             listener.onRecordsLost(lost);
             return true;
         }

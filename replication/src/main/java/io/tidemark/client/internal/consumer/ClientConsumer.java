@@ -232,7 +232,8 @@ final class ClientConsumer implements Consumer {
     @Override
     public void seek(TopicPartition partition, OffsetAndMetadata offset) {
         chunks.checkOpen();
-        assignment.seek(assignment.get(partition), offset.offset(), offset.leaderEpoch());
+        // A listener seeks only to fetch records again.
+        assignment.seek(assignment.get(partition), offset.offset(), offset.leaderEpoch(), !reader.isForListener());
     }
 
     @Override

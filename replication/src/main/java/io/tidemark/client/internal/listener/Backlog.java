@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,7 @@ final class Backlog {
     private final Turn.Context context;
     private final ListenerSettings settings;
     private final TurnSizes sizes;
+    private final LossCheck lossCheck = new LossCheck();
 
     /** The records after those of the turn. A turn takes the whole list, because filling a young one is faster. */
     private List<ConsumedRecord> records = new ArrayList<>();
@@ -50,9 +52,6 @@ final class Backlog {
 
     /** The leader epoch of that retry's record, or -1. After a loss, another record can have the same offset. */
     private int retryEpoch = -1;
-
-    /** The partition's leader epoch when its records were last fetched anew. */
-    private int fetchedInEpoch;
 
     private volatile @Nullable TidemarkException readFailure;
     private boolean isPaused;
@@ -164,6 +163,7 @@ final class Backlog {
                 retry = null;
             }
         }
+        lossCheck.onRead();
         records.add(record);
         final long size = RecordSizes.of(record);
         bytes += size;
@@ -179,6 +179,7 @@ final class Backlog {
      * kept and finished first, because the group has already committed their originals.
      */
     void onRecordsLost(long from, Consumer consumer, long nowNs) {
+        lossCheck.onRead();
         hasSkipped = settings.isTransactional();
         // A crash at a lost offset must not count against the new record.
         search = search == null ? null : new CrashSearch(settings, null, nowNs);
@@ -277,9 +278,13 @@ final class Backlog {
     }
 
     /** Pauses the partition when its backlog has reached the limit, and resumes it at half of that. */
-    void limit(Consumer consumer, long bytesMax, long nowNs) {
-        final boolean mustWait = readFailure != null || lostFrom != NO_LOSS || isBackingOff(nowNs);
-        pause(consumer, mustWait || hasEnough(isPaused ? bytesMax / 2 : bytesMax));
+    void limit(Consumer consumer, long bytesMax, ToIntFunction<TopicPartition> leaderEpochs, long nowNs) {
+        final boolean isHalted = readFailure != null || lostFrom != NO_LOSS;
+        final boolean wantsPause = hasEnough(isPaused ? bytesMax / 2 : bytesMax) || isBackingOff(nowNs);
+        if (wantsPause && !isHalted) {
+            lossCheck.onPaused(name, leaderEpochs.applyAsInt(name), consumer);
+        }
+        pause(consumer, isHalted || (wantsPause && !lossCheck.isPending()));
     }
 
     /** Records behind a failing one would only take memory from the other partitions. */
@@ -299,24 +304,9 @@ final class Backlog {
     /** Frees the records of a partition that waits for a retry. The consumer fetches them again when that is due. */
     void evict(Consumer consumer, long nowNs) {
         if (turn == null && !records.isEmpty() && isBackingOff(nowNs)) {
-            refetch(consumer);
+            consumer.seek(name, positionAt(records, 0));
+            clear();
         }
-    }
-
-    /**
-     * Fetches a failing record again after each election. Its partition is paused, so no leader would report its loss,
-     * and the listener could retry for ever a record that the log no longer has.
-     */
-    void refetchAfterElection(Consumer consumer, int leaderEpoch) {
-        if (leaderEpoch > fetchedInEpoch && !records.isEmpty() && !holdsCopies()) {
-            fetchedInEpoch = leaderEpoch;
-            refetch(consumer);
-        }
-    }
-
-    private void refetch(Consumer consumer) {
-        consumer.seek(name, positionAt(records, 0));
-        clear();
     }
 
     /** Drops the records. Keeps the retries, because the partition may come back with the same first record. */
@@ -330,7 +320,7 @@ final class Backlog {
 
     /** The consumer has resumed the partition. */
     void onAssigned(int leaderEpoch) {
-        fetchedInEpoch = leaderEpoch;
+        lossCheck.onAssigned(leaderEpoch);
         search = settings.deadLetters() == null ? new CrashSearch(settings, null, 0) : null;
         isPaused = false;
         readFailure = null;

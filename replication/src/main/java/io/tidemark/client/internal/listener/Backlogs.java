@@ -262,10 +262,6 @@ final class Backlogs implements RecordHandler {
                     throw new Outputs.UnknownOutcomeException(error);
                 }
                 replaceMark(backlog, turn);
-                if (backlog.retry() != null) {
-                    backlog.refetchAfterElection(
-                            Objects.requireNonNull(consumer), leaderEpochs.applyAsInt(backlog.name()));
-                }
             } else if (turn != null && nowNs - turn.startNs() >= SLICE_NS) {
                 turn.stop();
                 if (turn.isOverdue(nowNs)) {
@@ -395,7 +391,7 @@ final class Backlogs implements RecordHandler {
         // Above the share, only an empty backlog gets a record.
         final long limitBytes = usedBytes >= shareBytes && !isFull() ? 2 : partitionBytes;
         for (Backlog backlog : all) {
-            backlog.limit(Objects.requireNonNull(consumer), limitBytes, nowNs);
+            backlog.limit(Objects.requireNonNull(consumer), limitBytes, leaderEpochs, nowNs);
         }
         all.removeIf(Backlog::isQuiet);
         last = null;
