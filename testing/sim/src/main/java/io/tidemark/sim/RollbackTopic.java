@@ -123,7 +123,7 @@ final class RollbackTopic {
                 && hasLeaderCommitted(state)
                 && state.target().isEmpty()
                 && state.isr().size() == state.assignment().size()
-                && state.isr().stream().allMatch(this::isRegistered)
+                && state.isr().stream().allMatch(this::isServing)
                 && history.pending() == 0;
     }
 
@@ -134,9 +134,13 @@ final class RollbackTopic {
                         && view.highWatermark() == view.logEndOffset());
     }
 
-    private boolean isRegistered(SeenRecord.Member member) {
+    /** A registration outlives a killed process, so the running one must also have the replica. */
+    private boolean isServing(SeenRecord.Member member) {
         SeenBroker process = cluster.oracle().registered().get(member.broker());
-        return process != null && process.incarnation() == member.incarnation();
+        return process != null
+                && process.incarnation() == member.incarnation()
+                && cluster.broker(member.broker()).replicas(id).stream()
+                        .anyMatch(view -> view.partition() == 0 && view.incarnation() == member.incarnation());
     }
 
     /** Returns the first offset at which two of these brokers have different batches in their files. */

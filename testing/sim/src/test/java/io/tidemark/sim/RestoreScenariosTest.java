@@ -93,6 +93,24 @@ final class RestoreScenariosTest {
         assertEquals(4, scenario.cluster.oracle().lastIncarnation(lost.id).incarnation());
     }
 
+    // I-02: the oracle cannot load its model while an ISR member's new process has not opened its log.
+    @Test
+    void shouldModelTheLogsAgainOnlyOnceARestartedMemberServes(Scenario scenario) {
+        RollbackTopic topic = RollbackTopic.underLoad(scenario.cluster);
+        RepairRules rules = scenario.cluster.oracle().repairs();
+        SimBroker restarted = scenario.replica(0, scenario.leader());
+        scenario.commit(5);
+        rules.beginSplit();
+        restarted.kill();
+        scenario.start(restarted);
+
+        scenario.await("a full ISR", topic::isSettled);
+        rules.endSplit();
+
+        assertEquals(5, scenario.log(restarted).end());
+        scenario.commit(5);
+    }
+
     // R17, K-08: the broker has reported with an empty disk, so its checkpoint in the store has started again.
     @Test
     void shouldRepairAgainIfADiskReturnsThatTheRepairHasNotSeen(Scenario scenario) {
