@@ -457,8 +457,8 @@ public final class ControllerCore {
         String finding = "";
         if (wait.isReplied() || wait.isExpired()) {
             TopicState stored = Objects.requireNonNullElse(topics.find(inEffect.name()), inEffect);
-            String reason = new OfflineReason(state, inEffect.config(), brokers, wait.ends()).text(stored.name());
-            finding = reason.equals(OfflineReason.of(stored.name(), state, stored.config(), brokers)) ? "" : reason;
+            String reason = new OfflineReason(state, inEffect.config(), brokers, wait.ends()).text();
+            finding = reason.equals(OfflineReason.of(state, stored.config(), brokers)) ? "" : reason;
         }
         if (wait.replaceFinding(finding)) {
             out.publishOfflineReason(id, finding);

@@ -52,19 +52,18 @@ public final class OfflineReason {
      * Returns the reason that follows from the metadata alone, which assumes that the running replicas have sound and
      * equal logs. Empty if the partition has a leader or an electable replica.
      */
-    public static String of(
-            String topic, PartitionState state, TopicConfig config, Map<Integer, BrokerRegistration> brokers) {
+    public static String of(PartitionState state, TopicConfig config, Map<Integer, BrokerRegistration> brokers) {
         if (!LeaderSelector.needsUncleanElection(state, brokers)) {
             return "";
         }
         Map<Replica, LogEnd> ends = new HashMap<>();
         LeaderSelector.running(state, brokers).forEach(replica -> ends.put(replica, ASSUMED));
-        return new OfflineReason(state, config, brokers, ends).text(topic);
+        return new OfflineReason(state, config, brokers, ends).text();
     }
 
-    String text(String topic) {
+    String text() {
         if (state.repair().isHeld()) {
-            return state.repair().reason() + (state.repair().isSplit() ? "" : adviceWhileHeld(topic));
+            return state.repair().reason() + (state.repair().isSplit() ? "" : adviceWhileHeld());
         }
         if (LeaderSelector.electMember(state, brokers) != null) {
             return waitingFor(LeaderSelector.awaited(state, brokers))
@@ -173,13 +172,11 @@ public final class OfflineReason {
         return replicas(broker -> state.assignment().contains(broker) && !running.containsKey(broker));
     }
 
-    private String adviceWhileHeld(String topic) {
-        if (!down().isEmpty()) {
-            return "; start brokers " + down() + IF_GONE;
-        }
-        return hasUsableLog()
-                ? "; accept a possible loss with `tidemark topic elect-unclean " + topic + " --accept-loss`"
-                : "; restore or salvage the logs";
+    /** The partition may have moved since the store's backup, so a broker outside its assignment can have the log. */
+    private String adviceWhileHeld() {
+        return down().isEmpty()
+                ? "; start any stopped broker. Otherwise see 'If a repair waits' in docs/operations/repair.md"
+                : "; start brokers " + down() + ", and any other stopped broker" + IF_GONE;
     }
 
     private String adviceAfterDamage() {

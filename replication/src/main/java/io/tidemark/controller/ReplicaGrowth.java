@@ -179,7 +179,7 @@ public final class ReplicaGrowth {
             return false;
         }
         boolean mayLackLog = state.waitsForRepair() || !state.loss().isNone();
-        if (mayLackLog && topics.repairRejection(topic.name()).isPresent()) {
+        if (mayLackLog && topics.repairRejection(topic).isPresent()) {
             // The scope cannot change, and the reassignment may be the only way to give the partition a broker.
             return false;
         }

@@ -4,8 +4,12 @@ import io.tidemark.image.TopicState;
 import io.tidemark.partition.PartitionState;
 import java.util.List;
 
-/** A topic to store, with the states of its new partitions, which are numbered from {@code firstPartition}. */
-public record TopicChange(TopicState topic, int firstPartition, List<PartitionState> partitions) {
+/**
+ * A topic to store, with the states of its new partitions, which are numbered from {@code firstPartition}.
+ *
+ * @param basisRevision the revision that the change replaces, or -1 for a new topic
+ */
+public record TopicChange(TopicState topic, int basisRevision, int firstPartition, List<PartitionState> partitions) {
     public TopicChange {
         partitions = List.copyOf(partitions);
     }

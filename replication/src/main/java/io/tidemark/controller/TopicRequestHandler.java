@@ -115,10 +115,13 @@ final class TopicRequestHandler {
         registeredIds = Set.copyOf(registered.keySet());
     }
 
-    /** Returns why a repair does not let the topic change; see {@link UnreportedTopic}. */
-    Optional<String> repairRejection(String name) {
-        PartitionChanges.Target all = new PartitionChanges.Target(name, PartitionChanges.ALL_PARTITIONS, List.of());
-        return UnreportedTopic.rejection(name, statesOf(all), registeredIds);
+    /** Returns why a repair does not let the topic change; see {@link WaitingTopic}. */
+    Optional<String> repairRejection(TopicState topic) {
+        return WaitingTopic.rejection(topic, allStates(topic), registeredIds);
+    }
+
+    private List<PartitionState> allStates(TopicState topic) {
+        return statesOf(new PartitionChanges.Target(topic.name(), PartitionChanges.ALL_PARTITIONS, List.of()));
     }
 
     @Nullable
@@ -216,7 +219,7 @@ final class TopicRequestHandler {
         List<BrokerRegistration> running = running(brokers);
         TopicState current = before.withCurrentFactor(states);
         Optional<AdminResult> rejection = TopicCreation.mistake(request, current, running.size())
-                .or(() -> repairRejection(before.name()))
+                .or(() -> repairRejection(before))
                 .<AdminResult>map(AdminResult.Rejected::new)
                 .or(() ->
                         TopicCreation.missingBrokers(request, current, running).map(TopicRequestHandler::lacksBrokers));
@@ -411,7 +414,7 @@ final class TopicRequestHandler {
         }
         Optional<String> rejection = TopicCreation.versionRejection(
                         topic.name(), request.changes(), brokerWide, running(brokers))
-                .or(() -> topic.equals(before) ? Optional.empty() : repairRejection(topic.name()));
+                .or(() -> topic.equals(before) ? Optional.empty() : repairRejection(before));
         if (rejection.isPresent()) {
             out.reply(requestId, new AdminResult.Rejected(rejection.get()));
         } else if (topic.equals(before)) {
@@ -512,11 +515,18 @@ final class TopicRequestHandler {
             initial.add(PartitionState.initial(
                     replicas, isr, inEffect.minIsrOf(replicas.size()), inEffect.durability(), controllerEpoch));
         }
-        TopicChange change = new TopicChange(topic, firstPartition, initial);
+        TopicChange change = new TopicChange(ordered(topic), topic.revision() - 1, firstPartition, initial);
         inFlight.put(requestId, change);
         isGroupsOutdated = true;
         changing.add(topic.name());
         out.storeTopic(requestId, change);
+    }
+
+    private TopicState ordered(TopicState next) {
+        TopicState before = topicsById.get(next.topicId());
+        return before != null && allStates(before).stream().anyMatch(PartitionState::waitsForRepair)
+                ? next.withRevision(WaitingTopic.nextRevision(before, next.config()))
+                : next;
     }
 
     private List<List<Integer>> place(

@@ -55,6 +55,14 @@ public final class TopicConfig {
     public static final String NONE = "none";
     public static final String ALL = "all";
     public static final String MAJORITY = "majority";
+
+    /** The settings that decide which records retention and compaction delete. Those of a group must fit together. */
+    public static final List<List<String>> RETENTION_GROUPS = List.of(
+            List.of(RETENTION_MS),
+            List.of(RETENTION_BYTES),
+            List.of(CLEANUP_POLICY),
+            List.of(DELETE_RETENTION_MS),
+            List.of(MIN_COMPACTION_LAG_MS, MAX_COMPACTION_LAG_MS));
     /** The settings that brokers of version 1 know. */
     public static final List<String> VERSION_1_NAMES = List.of(
             RETENTION_BYTES,

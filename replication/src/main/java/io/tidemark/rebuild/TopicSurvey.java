@@ -34,14 +34,6 @@ final class TopicSurvey {
             new TopicConfig(Map.of(TopicConfig.RETENTION_MS, "-1", TopicConfig.RETENTION_BYTES, "-1"));
     private static final Comparator<TopicState> BY_REVISION = Comparator.comparingInt(TopicState::revision);
 
-    /** The settings that decide which records retention and compaction delete. Those of a group must fit together. */
-    private static final List<List<String>> RETENTION_GROUPS = List.of(
-            List.of(TopicConfig.RETENTION_MS),
-            List.of(TopicConfig.RETENTION_BYTES),
-            List.of(TopicConfig.CLEANUP_POLICY),
-            List.of(TopicConfig.DELETE_RETENTION_MS),
-            List.of(TopicConfig.MIN_COMPACTION_LAG_MS, TopicConfig.MAX_COMPACTION_LAG_MS));
-
     private final String name;
     private final UUID id;
     private final Optional<TopicState> stored;
@@ -129,7 +121,11 @@ final class TopicSurvey {
      */
     TopicState amend(TopicState current, int late) {
         TopicState own = saved(broker -> broker == late).max(BY_REVISION).orElse(null);
-        TopicState others = saved(broker -> broker != late).max(BY_REVISION).orElse(null);
+        // A copy that the repair has not taken was older than the store's, and says nothing about later changes.
+        TopicState others = saved(broker -> broker != late)
+                .max(BY_REVISION)
+                .filter(copy -> current.revision() - copy.revision() >= EPOCH_MARGIN)
+                .orElse(null);
         if (own == null) {
             return current;
         }
@@ -154,11 +150,11 @@ final class TopicSurvey {
         if (repaired != null) {
             Map<String, String> before = repaired.config().asSet();
             Map<String, String> now = current.config().asSet();
-            RETENTION_GROUPS.stream()
+            TopicConfig.RETENTION_GROUPS.stream()
                     .filter(group -> group.stream().allMatch(key -> Objects.equals(before.get(key), now.get(key))))
                     .forEach(newer::addAll);
         } else if (isWaiting && lead(copy, current) > 0) {
-            RETENTION_GROUPS.forEach(newer::addAll);
+            TopicConfig.RETENTION_GROUPS.forEach(newer::addAll);
         }
         // A stale permission for unclean elections would lose records too.
         if (!newer.isEmpty()
@@ -183,7 +179,7 @@ final class TopicSurvey {
 
     /**
      * Returns how many more changes a copy has counted than the store. A repair adds only whole margins to a revision.
-     * So does release 0.8 for a change while a partition waits, plus 1,000 if the change sets the retention.
+     * So does a change while a partition waits, plus 1,000 if the change sets the retention.
      */
     private static int lead(TopicState copy, TopicState current) {
         return Math.max(0, copy.revision() % EPOCH_MARGIN - current.revision() % EPOCH_MARGIN);
@@ -220,8 +216,9 @@ final class TopicSurvey {
         TopicState newest = Stream.concat(saved.stream(), stored.map(this::withLateRetention).stream())
                 .reduce((a, b) -> b.isNewerThan(a) ? b : a)
                 .orElse(guessed);
-        // Settings without a saved copy get no margin, so that a newer copy that is found later replaces them.
+        // Settings that no saved copy confirms get no margin, so that a newer copy that is found later replaces them.
         int revision = saved.stream()
+                .filter(copy -> stored.isEmpty() || !stored.get().isNewerThan(copy))
                 .map(copy -> Math.addExact(copy.revision(), EPOCH_MARGIN))
                 .reduce(newest.revision(), Math::max);
         TopicState topic = copy(newest, Math.max(count, newest.partitions()), revision, newest.config());

@@ -177,7 +177,7 @@ class CatchUpTest {
         Map<PartitionId, String> offline = new HashMap<>();
         states.forEach((id, state) -> {
             image.partition(id, new VersionedState(state, new StateVersion(1, 1, 1)));
-            offline.put(id, OfflineReason.of("t", state, TopicConfig.DEFAULT, brokers));
+            offline.put(id, OfflineReason.of(state, TopicConfig.DEFAULT, brokers));
         });
         offline.values().removeIf(String::isEmpty);
         nowNs += CatchUp.CHECK_INTERVAL_NS;

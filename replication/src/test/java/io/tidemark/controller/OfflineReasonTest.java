@@ -89,7 +89,7 @@ final class OfflineReasonTest {
     void shouldHaveNoReasonWhileAReplicaIsElectable() {
         PartitionState state = state(A, List.of(A, B), List.of());
 
-        assertEquals("", OfflineReason.of("t", state, TopicConfig.DEFAULT, brokers(Fixtures.broker(2, 21, 20))));
+        assertEquals("", OfflineReason.of(state, TopicConfig.DEFAULT, brokers(Fixtures.broker(2, 21, 20))));
     }
 
     private static String reason(Durability durability, Map<String, String> settings, String conditions) {
@@ -114,7 +114,7 @@ final class OfflineReasonTest {
                         new TopicConfig(settings),
                         brokers(registered.toArray(BrokerRegistration[]::new)),
                         ends)
-                .text("t");
+                .text();
     }
 
     private static BrokerRegistration restarted(Replica entry, String condition) {

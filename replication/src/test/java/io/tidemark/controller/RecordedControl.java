@@ -19,7 +19,8 @@ import java.util.TreeMap;
 final class RecordedControl implements ControllerDecisions {
     record Write(PartitionId id, StateVersion expected, PartitionState state) {}
 
-    record Creation(long requestId, TopicState topic, int firstPartition, List<PartitionState> states) {
+    record Creation(
+            long requestId, TopicState topic, int basisRevision, int firstPartition, List<PartitionState> states) {
         List<VersionedState> stored(StateVersion version) {
             return states.stream()
                     .map(state -> new VersionedState(state, version))
@@ -65,7 +66,8 @@ final class RecordedControl implements ControllerDecisions {
 
     @Override
     public void storeTopic(long requestId, TopicChange change) {
-        creations.add(new Creation(requestId, change.topic(), change.firstPartition(), change.partitions()));
+        creations.add(new Creation(
+                requestId, change.topic(), change.basisRevision(), change.firstPartition(), change.partitions()));
     }
 
     @Override

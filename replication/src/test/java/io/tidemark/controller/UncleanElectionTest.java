@@ -116,10 +116,13 @@ class UncleanElectionTest {
         core.tick(60 * SECOND_NS);
 
         assertTrue(out.writes.isEmpty());
-        String reason = OfflineReason.of("t", held, RATHER.config(), brokers(broker(2, 20, 20)));
-        assertTrue(reason.startsWith("held; start brokers [1]. If a broker is gone for good, see"), reason);
-        reason = OfflineReason.of("t", held, RATHER.config(), brokers(broker(1, 10, 10), broker(2, 20, 20)));
-        assertTrue(reason.endsWith("`tidemark topic elect-unclean t --accept-loss`"), reason);
+        String reason = OfflineReason.of(held, RATHER.config(), brokers(broker(2, 20, 20)));
+        assertTrue(
+                reason.startsWith(
+                        "held; start brokers [1], and any other stopped broker. If a broker is gone for good, see"),
+                reason);
+        reason = OfflineReason.of(held, RATHER.config(), brokers(broker(1, 10, 10), broker(2, 20, 20)));
+        assertTrue(reason.startsWith("held; start any stopped broker. Otherwise see"), reason);
     }
 
     // The member comes back during the wait: it leads, and nothing is lost. The next time the whole wait counts again.

@@ -164,9 +164,29 @@ class AbsentBrokerTest {
         assertEquals(List.of(TOPIC_KEY, STATE_KEY), List.copyOf(plan.values().keySet()));
     }
 
-    @Test
-    void shouldApplyNewerRetentionOfABrokerThatReturnsInAnotherRepair() {
-        Layout layout = Layout.ONLY_ON_THE_ABSENT_BROKER;
+    // Broker 1 has missed two changes before the store's backup. The absent one has missed the second, or knows a
+    // third.
+    @ParameterizedTest
+    @CsvSource({"2000, 6, 3000", "-1, 8, -1"})
+    void shouldNotTakeAnOutdatedReportForTheRestoredSettings(String late, int revision, String expected) {
+        Layout layout = Layout.HELD;
+        store.put(
+                TOPIC_KEY,
+                MetadataJson.encode(changed(layout.topic, RETENTION_MS, "3000").withRevision(7)));
+        store.put(STATE_KEY, MetadataJson.encode(layout.state));
+        store.put(MetadataKeys.brokerIncarnation(ABSENT), MetadataJson.encodeNumber(1));
+        report(1, layout.topic, layout.state);
+        store.putAll(RebuildPlanner.repair(inventories, store, Map.of(), 0).values());
+        assertEquals(7, topic().revision());
+
+        bringBack(changed(layout.topic, RETENTION_MS, late).withRevision(revision), layout.state);
+
+        assertEquals(Map.of(RETENTION_MS, expected), settings());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ONLY_ON_THE_ABSENT_BROKER", "HELD"})
+    void shouldApplyNewerRetentionOfABrokerThatReturnsInAnotherRepair(Layout layout) {
         repair(layout.topic, layout.state);
         alter(SEGMENT_MS, "1");
         report(ABSENT, changed(layout.topic, CLEANUP_POLICY, "compact"), layout.state);
@@ -234,10 +254,8 @@ class AbsentBrokerTest {
     /** Changes the stored topic as the controller does. Only release 0.8 changes one that no replica has reported. */
     private void alter(String setting, String value) {
         TopicState next = changed(topic(), setting, value);
-        boolean isUnreported =
-                inventories.stream().allMatch(inventory -> inventory.logs().isEmpty());
-        int stepOfRelease = 200_000 + (setting.startsWith("retention.") ? 1_000 : 0);
-        int revision = isUnreported ? topic().revision() + stepOfRelease : next.revision();
+        int step = 200_000 + (setting.startsWith("retention.") ? 1_000 : 0);
+        int revision = state().waitsForRepair() ? topic().revision() + step : next.revision();
         store.put(TOPIC_KEY, MetadataJson.encode(next.withRevision(revision)));
     }
 

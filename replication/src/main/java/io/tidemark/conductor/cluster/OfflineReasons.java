@@ -59,7 +59,7 @@ final class OfflineReasons {
             TopicState topic = view.topic(id.topicId());
             String derived = partition == null || topic == null
                     ? ""
-                    : OfflineReason.of(topic.name(), partition.state(), topic.config(), registered);
+                    : OfflineReason.of(partition.state(), topic.config(), registered);
             if (derived.isEmpty()) {
                 findings.remove(id);
             } else if (isRepairing) {

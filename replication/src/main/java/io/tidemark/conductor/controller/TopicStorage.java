@@ -239,7 +239,7 @@ final class TopicStorage {
             }
             return present != null
                     && present.topicId().equals(topic.topicId())
-                    && present.revision() == change.topic().revision() - 1;
+                    && present.revision() == change.basisRevision();
         }
 
         private void keep(Entry entry) {

@@ -99,7 +99,7 @@ class ReplicaRepliesTest {
     }
 
     private static TopicChange change() {
-        return new TopicChange(Records.TOPIC, 0, List.of(Records.state(new Replica(1, 1))));
+        return new TopicChange(Records.TOPIC, -1, 0, List.of(Records.state(new Replica(1, 1))));
     }
 
     private static StoredPartition partition(TopicState topic) {

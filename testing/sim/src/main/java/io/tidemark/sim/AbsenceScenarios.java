@@ -325,7 +325,7 @@ final class AbsenceScenarios {
             RestoreFaults.decide(run.scenario.cluster, Set.of(3));
             PartitionState state =
                     MetadataJson.decodePartition("a", topic.stateText().getBytes(StandardCharsets.UTF_8));
-            String reason = OfflineReason.of("a", state, TopicConfig.DEFAULT, Map.of());
+            String reason = OfflineReason.of(state, TopicConfig.DEFAULT, Map.of());
             demand("L-20", reason.startsWith("waiting for brokers [3]"), reason);
             run.bringBack();
             expectWhole(topic);

@@ -28,10 +28,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** R41: brokers 1 and 2 have repaired the store, and broker 3 is absent. */
-class UnreportedTopicTest {
+class WaitingTopicTest {
     private static final UUID ID = new UUID(1, 2);
     private static final Replica ONE = new Replica(1, 1);
     private static final AlterTopic ALTER = new AlterTopic("t", Map.of("retention.bytes", "1000"));
+
+    private static final int REPAIRED = 100_005;
 
     private final RecordedControl out = new RecordedControl();
 
@@ -73,7 +75,27 @@ class UnreportedTopicTest {
     void shouldChangeATopicThatIsReportedOrDoesNotWait(List<PartitionState> states) {
         started(states).admin(1, ALTER);
 
-        assertEquals(1, out.creations.get(0).topic().revision());
+        assertEquals(REPAIRED, out.creations.get(0).basisRevision());
+    }
+
+    // Broker 1 has reported a copy that is older than the store's, so the repair has added no margin.
+    @Test
+    void shouldRejectAChangeOfSettingsThatNoReportConfirms() {
+        started(List.of(Fixtures.held(on(3)), repaired(1, List.of(ONE))), 5).admin(1, ALTER);
+
+        assertTrue(rejection(1).contains("absentBrokers=[3]"), rejection(1));
+    }
+
+    @Test
+    void shouldRaiseTheRemainderOfTheRevisionOnlyForRetention() {
+        ControllerCore core = started(List.of(Fixtures.held(on(3, 1))));
+
+        core.admin(1, new AlterTopic("t", Map.of("segment.ms", "1000")));
+        core.onTopicStored(1, List.of());
+        core.admin(2, ALTER);
+
+        assertEquals(300_005, out.creations.get(0).topic().revision());
+        assertEquals(501_005, out.creations.get(1).topic().revision());
     }
 
     @Test
@@ -81,11 +103,11 @@ class UnreportedTopicTest {
         started(List.of(Fixtures.held(on(3)))).admin(1, ALTER);
 
         assertEquals(
-                "the topic cannot change until one of its replicas has reported to the repair of the metadata, because"
-                        + " its stored settings may be out of date: topic=t, absentBrokers=[3]; start any stopped"
-                        + " broker. If none will return, accept the loss with `tidemark metadata rebuild --live --to"
-                        + " URI --lost-broker 3 --accept-data-loss`. Try again when every partition has a leader."
-                        + " You can also delete the topic",
+                "the topic cannot change until one of its replicas has reported current settings to the repair of the"
+                        + " metadata, because the stored ones may be out of date: topic=t, absentBrokers=[3]; start any"
+                        + " stopped broker. If none will return, accept the loss with `tidemark metadata rebuild --live"
+                        + " --to URI --lost-broker 3 --accept-data-loss`, and replace its disk. Try again when every"
+                        + " partition has a leader. You can also delete the topic",
                 rejection(1));
     }
 
@@ -124,9 +146,15 @@ class UnreportedTopicTest {
     }
 
     private ControllerCore started(List<PartitionState> states) {
+        return started(states, REPAIRED);
+    }
+
+    private ControllerCore started(List<PartitionState> states, int revision) {
         var image = ClusterImage.empty("c").toBuilder()
                 .brokers(Map.of(1, Fixtures.broker(1, 1, 1), 2, Fixtures.broker(2, 1, 1)))
-                .topic(new TopicState("t", ID, states.size(), 1, 1, Durability.REPLICATED).scoped(GrowthScope.ALL));
+                .topic(new TopicState("t", ID, states.size(), 1, 1, Durability.REPLICATED)
+                        .scoped(GrowthScope.ALL)
+                        .withRevision(revision));
         for (int i = 0; i < states.size(); i++) {
             image.partition(new PartitionId(ID, i), new VersionedState(states.get(i), new StateVersion(1, 1, 1)));
         }
