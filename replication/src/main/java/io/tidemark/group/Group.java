@@ -108,14 +108,7 @@ final class Group {
     /** Starts the sessions of the stored members, and resumes a rebalance. */
     void start(long nowMs) {
         members.values().forEach(member -> member.renew(nowMs));
-        if (incremental != null
-                && context.policy.obstacle(this) != null
-                && incremental.equalsClassicGeneration(nowMs)) {
-            // Release 0.8 stored such groups for consumers without callbacks. A rebalance would undo their positions.
-            incremental = null;
-            protocol = GroupRequest.Reconcile.RANGE;
-            watchAtMs = nowMs;
-        } else if (incremental != null) {
+        if (incremental != null) {
             incremental.step(nowMs);
         } else if (members.values().removeIf(member -> nowMs >= member.deadlineMs())) {
             prepareRebalance(nowMs);

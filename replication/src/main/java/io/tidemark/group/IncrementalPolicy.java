@@ -32,6 +32,12 @@ final class IncrementalPolicy {
                         + "; subscribe with that interface, use group.protocol=consumer, or upgrade it";
             }
         }
+        return clusterObstacle(group);
+    }
+
+    /** Returns an obstacle other than a member's mark, or null. */
+    @Nullable
+    String clusterObstacle(Group group) {
         if (hasOlderBrokers.getAsBoolean()) {
             return "a broker runs an earlier release; finish the upgrade";
         }

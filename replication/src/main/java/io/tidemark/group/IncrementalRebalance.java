@@ -30,6 +30,11 @@ final class IncrementalRebalance {
         REQUIRED,
         /** All members are classic, and the policy has no obstacle. */
         ALLOWED,
+        /**
+         * The only obstacle is {@link RebalanceMark#WITHOUT_CALLBACKS}, which release 0.8 allowed here.
+         * A rebalance would undo the members' positions, so the group ends this mode only when a partition must move.
+         */
+        KEPT,
         /** The policy has an obstacle. The joins wait for each other, and then form a classic generation. */
         ENDING
     }
@@ -226,7 +231,7 @@ final class IncrementalRebalance {
 
     /** Looks for the changes that no classic member reports, and returns whether there are any. */
     boolean watch(long nowMs) {
-        if (mode != Mode.ALLOWED || (!ownership.haveTopicsChanged() && nextMode() == mode)) {
+        if (!isOptional() || mode == Mode.ENDING || (!ownership.haveTopicsChanged() && nextMode() == mode)) {
             return false;
         }
         areTargetsStale = true;
@@ -244,10 +249,13 @@ final class IncrementalRebalance {
     }
 
     private Mode nextMode() {
-        if (areAllClassic() && (isOptional() || shares.keySet().stream().anyMatch(Member::allowsIncremental))) {
-            return policy.obstacle(group) == null ? Mode.ALLOWED : Mode.ENDING;
+        if (!areAllClassic() || !(isOptional() || shares.keySet().stream().anyMatch(Member::hasMark))) {
+            return Mode.REQUIRED;
         }
-        return Mode.REQUIRED;
+        if (!shares.keySet().stream().allMatch(Member::hasMark) || policy.clusterObstacle(group) != null) {
+            return Mode.ENDING;
+        }
+        return shares.keySet().stream().allMatch(Member::allowsIncremental) ? Mode.ALLOWED : Mode.KEPT;
     }
 
     /** Returns whether a classic member must join again, which is its only way to get or give up partitions. */
@@ -261,22 +269,6 @@ final class IncrementalRebalance {
     /** A classic group has one generation. Some assignors ignore what a member with an older one owns. */
     private boolean isReadyForClassic(Share share) {
         return share.isClassic() && share.isInformed && share.member.epoch == group.generation();
-    }
-
-    /** Returns whether a loaded group is what a leader's rebalance would give: one generation, with settled ranges. */
-    boolean equalsClassicGeneration(long nowMs) {
-        if (!shares.values().stream()
-                .allMatch(share ->
-                        share.classicProtocol.equals(Reconcile.RANGE) && share.member.epoch == group.generation())) {
-            return false;
-        }
-        ownership.chooseTargets(shares.values());
-        ownership.review(shares.values(), nowMs);
-        return areAllSettled();
-    }
-
-    private boolean areAllSettled() {
-        return shares.values().stream().allMatch(share -> share.status == Share.Status.SETTLED);
     }
 
     /** An earlier epoch is valid for the partitions that the member has had ever since. */
@@ -329,13 +321,14 @@ final class IncrementalRebalance {
     void step(long nowMs) {
         stepAtMs = Long.MAX_VALUE;
         mode = nextMode();
-        if (mode == Mode.ENDING) {
-            awaitAllJoins(nowMs);
-            return;
-        }
-        if (areTargetsStale) {
+        if (areTargetsStale && mode != Mode.ENDING) {
             ownership.chooseTargets(shares.values());
             areTargetsStale = false;
+        }
+        if (mode == Mode.ENDING || (mode == Mode.KEPT && ownership.hasMoves())) {
+            mode = Mode.ENDING;
+            awaitAllJoins(nowMs);
+            return;
         }
         Set<Share> changed = new HashSet<>();
         ownership.advance(share -> {
@@ -421,8 +414,9 @@ final class IncrementalRebalance {
 
     /** Names a leader unless the group needs the consumer protocol, so that Kafka's tools show a classic group. */
     GroupReply.Summary summary() {
+        boolean isSettled = shares.values().stream().allMatch(share -> share.status == Share.Status.SETTLED);
         return summary(
-                areAllSettled() && !areTargetsStale,
+                isSettled && !areTargetsStale,
                 group.generation(),
                 Targets.electAssignor(shares.values()),
                 isOptional() ? group.leaderId() : "");
@@ -435,7 +429,7 @@ final class IncrementalRebalance {
     }
 
     GroupReply describe() {
-        if (mode == Mode.ENDING) {
+        if (mode == Mode.ENDING || mode == Mode.KEPT) {
             return group.describeClassic(Reconcile.RANGE);
         }
         Map<Share, List<TopicPartition>> targets = ownership.partitionsBy(slot -> slot.target);

@@ -118,6 +118,11 @@ final class Member {
         return RebalanceMark.INCREMENTAL.isIn(subscription(GroupRequest.Reconcile.RANGE));
     }
 
+    /** Returns whether a coordinator of release 0.8 assigns for this member. */
+    boolean hasMark() {
+        return allowsIncremental() || RebalanceMark.WITHOUT_CALLBACKS.isIn(subscription(GroupRequest.Reconcile.RANGE));
+    }
+
     boolean hasProtocols(List<GroupRequest.Entry> others) {
         return protocolNames()
                         .equals(others.stream().map(GroupRequest.Entry::name).toList())

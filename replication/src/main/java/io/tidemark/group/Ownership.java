@@ -77,6 +77,10 @@ final class Ownership {
         return topics.stream().filter(topic -> !subscribed.containsKey(topic)).toList();
     }
 
+    boolean hasMoves() {
+        return slots.values().stream().anyMatch(Slot::isMoving);
+    }
+
     boolean haveTopicsChanged() {
         return subscribed.entrySet().stream()
                 .anyMatch(known -> !shapes.apply(known.getKey()).equals(known.getValue()));

@@ -8,7 +8,9 @@ import java.util.Arrays;
 public enum RebalanceMark {
     NONE(""),
     /** The coordinator may assign. */
-    INCREMENTAL(":incremental");
+    INCREMENTAL(":incremental"),
+    /** Only release 0.8 sends this, for a consumer without callbacks. It expects rebalances of the whole group. */
+    WITHOUT_CALLBACKS(":whole:incremental");
 
     private final String text;
 
@@ -20,10 +22,7 @@ public enum RebalanceMark {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /**
-     * The user data must be only the hash and this mark. A consumer of release 0.8 without callbacks sends {@code
-     * :whole:incremental}, which counts as no mark, because its application expects rebalances of the whole group.
-     */
+    /** The user data must be only the hash and this mark. */
     boolean isIn(byte[] subscription) {
         byte[] mark = bytes();
         int from = subscription.length - mark.length;

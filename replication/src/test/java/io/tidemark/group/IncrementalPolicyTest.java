@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.tidemark.log.TopicPartition;
 import io.tidemark.testing.TestSeed;
@@ -22,12 +23,14 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -181,29 +184,86 @@ class IncrementalPolicyTest extends CoordinatorCase {
         }
     }
 
-    @Test
-    void shouldLoadASettledGroupAsClassicWithoutARebalance() {
-        Peer a = start("a", "b");
-        int assignments = a.assignments;
-        hasOlderBrokers = true;
-        coordinator = load();
-        assertShares("[[0, 1, 2, 3, 4, 5], [6, 7, 8, 9, 10, 11]]");
-        assertClassic("earlier release");
-        assertEquals("range", describe().group().protocol());
-        assertEquals(assignments, a.assignments);
-        ok(a.commit());
-        partitionCounts.put("t", 14);
-        assertShares("[[0, 1, 2, 3, 4, 5, 6], [7, 8, 9, 10, 11, 12, 13]]");
+    /** In all but the first case, the last join has left a member with an earlier epoch. */
+    @ParameterizedTest
+    @CsvSource({"2, 6", "4, 6", "5, 6", "3, 2", "5, 2"})
+    void shouldNotRebalanceASettledGroupOfTheEighthReleaseAtAnUpgrade(int members, int partitions) {
+        partitionCounts.put("t", partitions);
+        storeAsEighthRelease(members);
+        for (int failover = 0; failover < 2; failover++) {
+            coordinator = load();
+            assertRebalances(0);
+            ok(peers.get(0).commit());
+        }
     }
 
     @Test
-    void shouldRebalanceALoadedGroupWhosePartitionsHaveNoOwnerYet() {
-        start("a", "b");
-        hasOlderBrokers = true;
-        partitionCounts.put("t", 14);
+    void shouldNotRebalanceAGroupOfTheEighthReleaseForARestartOfAStaticMember() {
+        storeAsEighthRelease(5);
         coordinator = load();
-        assertEquals("PreparingRebalance", describe().group().state());
-        assertShares("[[0, 1, 2, 3, 4, 5, 6], [7, 8, 9, 10, 11, 12, 13]]");
+        Peer previous = peers.remove(4);
+        Peer restarted = new Peer(previous.member.instanceId(), Kind.PLAIN_OF_0_8);
+        // Its first assignment is no rebalance.
+        restarted.assignments = -1;
+        assertRebalances(0);
+        assertEquals(previous.owned, restarted.owned);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"join", "leave", "partitions", "partitions before the load"})
+    void shouldRebalanceAGroupOfTheEighthReleaseOnceAndAsAWholeAtItsNextChange(String change) {
+        partitionCounts.put("t", 6);
+        storeAsEighthRelease(4);
+        if (change.equals("partitions before the load")) {
+            partitionCounts.put("t", 7);
+        }
+        coordinator = load();
+        switch (change) {
+            case "join" -> new Peer("m4", Kind.PLAIN_OF_0_8).step();
+            case "leave" -> peers.get(3).leave();
+            default -> partitionCounts.put("t", 7);
+        }
+        assertRebalances(1);
+        assertEquals(
+                partitionCounts.get("t"),
+                peers.stream().mapToInt(peer -> peer.owned.size()).sum());
+        assertTrue(peers.stream()
+                .allMatch(peer -> peer.member.generation() == describe().group().generation()));
+    }
+
+    /** Leaves the record that release 0.8 wrote after consumers without callbacks had joined one after the other. */
+    private void storeAsEighthRelease(int members) {
+        start(IntStream.range(0, members).mapToObj(number -> "m" + number).toArray(String[]::new));
+        var context = new Group.Context(
+                (entries, transaction) -> fail("nothing is appended"),
+                0,
+                topic -> TopicShape.UNKNOWN,
+                new IncrementalPolicy(settings.memory(), () -> false));
+        Group stored = new Group("g", context);
+        log.forEach(entry -> GroupRecords.apply(entry, id -> stored, new PendingOffsets(settings.memory())));
+        assertTrue(stored.isIncremental());
+        for (Peer peer : peers) {
+            peer.kind = Kind.PLAIN_OF_0_8;
+            peer.assignments = 0;
+            Objects.requireNonNull(stored.find(peer.member.memberId(), "")).rejoin(peer.joinRequest());
+        }
+        log.add(stored.toRecord(0));
+    }
+
+    private void assertRebalances(int expected) {
+        run();
+        assertEquals(
+                Collections.nCopies(peers.size(), expected),
+                peers.stream().map(peer -> peer.assignments).toList());
+        assertClassic("has no IncrementalRebalanceListener");
+        GroupReply described = describe();
+        assertEquals("Stable", described.group().state());
+        assertEquals("range", described.group().protocol());
+        assertEquals(
+                peers.stream().map(peer -> peer.owned).toList(),
+                described.members().stream()
+                        .map(member -> ConsumerProtocol.decodeAssignment(member.assignment()))
+                        .toList());
     }
 
     @Test
@@ -382,7 +442,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
 
     /** A static member that behaves like the native consumer. While it is busy, it keeps its partitions. */
     private final class Peer {
-        final Kind kind;
+        Kind kind;
         Membership member;
         List<TopicPartition> owned = List.of();
         boolean isBusy;
@@ -413,7 +473,11 @@ class IncrementalPolicyTest extends CoordinatorCase {
         private void join() {
             owned = List.of();
             isSyncing = false;
-            call = send(new GroupRequest.Join(
+            call = send(joinRequest());
+        }
+
+        GroupRequest.Join joinRequest() {
+            return new GroupRequest.Join(
                     "g",
                     member.memberId(),
                     member.instanceId(),
@@ -421,7 +485,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
                     SESSION_MS,
                     REBALANCE_MS,
                     "consumer",
-                    List.of(new Entry("range", subscription()))));
+                    List.of(new Entry("range", subscription())));
         }
 
         private byte[] subscription() {
