@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,11 +11,14 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.Listener;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.Producer;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.Topic;
+import io.tidemark.client.ValueCodec;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.wire.ErrorCode;
 import java.io.IOException;
@@ -315,6 +319,15 @@ final class CorruptReplicaTest {
                 readToEnd(consumer);
             }
             assertEquals(intact, read);
+
+            // A listener has not read these records, so it stops although it continues after other losses.
+            Listener listener =
+                    client.listen(Topic.of("t", ValueCodec.utf8()), "g").start(message -> {});
+            assertTrue(assertInstanceOf(
+                            RecordsLostException.class,
+                            ListenerCase.awaitStuck(listener).error())
+                    .isSalvaged());
+            Cluster.await("the earlier records", () -> listener.status().handled() == PER_SEGMENT);
         }
     }
 

@@ -6,9 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.Listener;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.RecordsLostException;
+import io.tidemark.client.Topic;
+import io.tidemark.client.ValueCodec;
 import io.tidemark.partition.RecordLoss;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -16,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -137,6 +141,38 @@ class LossyElectionTest {
             List<String> all = read(late, 12);
             assertEquals(List.of("v0", "v1", "v2", "v3", "v4"), all.subList(0, 5));
             assertEquals(news, all.subList(5, 12));
+        }
+    }
+
+    // The group's offsets have a replica on broker 3, and so outlast the lost records.
+    @Test
+    @Tag("slow")
+    void shouldLetAListenerContinueAtTheTruncationPoint() {
+        cluster.start(3);
+        cluster.start(1);
+        cluster.start(2);
+        try (Client client = create("true")) {
+            List<String> handled = new CopyOnWriteArrayList<>();
+            Listener listener = client.listen(Topic.of(TOPIC, ValueCodec.utf8()), "g")
+                    .start(message -> handled.add(message.value()));
+            send(client, 0, 5);
+            Cluster.await("handled", () -> handled.size() == 5);
+            cluster.abort(2);
+            cluster.expireSession(2);
+            send(client, 5, 10);
+            Cluster.await("handled", () -> handled.contains("v9"));
+            listener.stop();
+            cluster.abort(1);
+            cluster.expireSession(1);
+            cluster.start(2);
+            send(client, 100, 107);
+
+            listener.start();
+
+            Cluster.await("the last record", () -> handled.contains("v106"));
+            assertEquals(
+                    List.of("v100", "v101", "v102", "v103", "v104", "v105", "v106"),
+                    handled.subList(handled.lastIndexOf("v9") + 1, handled.size()));
         }
     }
 
