@@ -26,7 +26,8 @@ final class WaitingTopic {
 
     /**
      * Returns the revision for a change. If the absent broker returns only in a further repair, the reported copy is
-     * gone, and that repair compares the remainders of the revisions. So only a change of retention raises the remainder.
+     * gone, and that repair compares the remainders of the revisions. So only a change of retention raises the
+     * remainder.
      */
     static int nextRevision(TopicState before, TopicConfig next) {
         boolean setsRetention = TopicConfig.RETENTION_GROUPS.stream()

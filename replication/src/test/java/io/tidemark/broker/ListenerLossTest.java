@@ -111,7 +111,7 @@ class ListenerLossTest {
     void shouldFinishTheTurnAndDropTheLostRecords(int count, boolean isTransactional, OffsetReset policy, int slow)
             throws IOException {
         start(count);
-        Listener listener = listen(isTransactional)
+        var unused = listen(isTransactional)
                 .consumer(config -> config.autoOffsetReset(policy))
                 .start(message -> {
                     holdAt("old " + slow, message);
