@@ -111,13 +111,11 @@ final class JournalReader implements AutoCloseable {
         return before(summary.endOffset(), skipsDamage);
     }
 
-    /** Returns the last point at or before a time, or null if there is none or it has expired. */
-    @Nullable
-    Point atTime(long timeMs, boolean skipsDamage) {
-        // Only points have a timestamp.
-        final long later = translated(() -> {
+    /** Returns the offset of the first point with this or a later time, or the end. Only points have a timestamp. */
+    long offsetForTime(long timeMs, boolean skipsDamage) {
+        final long offset = translated(() -> {
             try {
-                return archive.offsetForTimestamp(Math.max(0, timeMs + 1));
+                return archive.offsetForTimestamp(Math.max(0, timeMs));
             } catch (DamagedObjectException e) {
                 if (!skipsDamage) {
                     throw e;
@@ -125,7 +123,7 @@ final class JournalReader implements AutoCloseable {
                 return e.fromOffset();
             }
         });
-        return before(later < 0 ? summary.endOffset() : Math.min(later, summary.endOffset()), skipsDamage);
+        return offset < 0 ? summary.endOffset() : Math.min(offset, summary.endOffset());
     }
 
     /** Returns the point with an offset. */
@@ -137,8 +135,9 @@ final class JournalReader implements AutoCloseable {
         return point;
     }
 
-    /** Each key names the point before it, so this takes at most two reads of an intact journal. */
-    private @Nullable Point before(long endOffset, boolean skipsDamage) {
+    /** Returns the last point below an offset. Each key names the point before it, so this takes at most two reads. */
+    @Nullable
+    Point before(long endOffset, boolean skipsDamage) {
         final PointSearch search = new PointSearch(endOffset, skipsDamage);
         while (search.found == null && search.end > summary.startOffset()) {
             search.end--;

@@ -111,7 +111,7 @@ final class Selection {
         final BackupDescription backup = reader.describe(last);
         final Point point = request.targets().isEmpty() && !marks.isEmpty()
                 ? reader.at(marks.values().iterator().next().point())
-                : reader.atTime(request.untilMs(), request.acceptsLoss());
+                : PointTimes.at(reader, request.untilMs(), request.acceptsLoss());
         if (point == null) {
             summary = "has restore points only from " + backup.firstPoint() + " to " + backup.lastPoint();
             return this;

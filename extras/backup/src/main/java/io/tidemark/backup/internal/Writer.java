@@ -3,9 +3,7 @@ package io.tidemark.backup.internal;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.client.Client;
-import io.tidemark.log.DiskFullException;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.WriterFencedException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +26,7 @@ public final class Writer implements AutoCloseable {
     private final Journal journal;
     private final Point point;
     private final Rounds rounds;
+    private final Registration registration;
     private long expiredMs;
 
     private Writer(
@@ -38,6 +37,7 @@ public final class Writer implements AutoCloseable {
         this.journal = journal;
         this.point = point;
         this.rounds = new Rounds(client, journal, point, settings);
+        this.registration = new Registration(store, clusterId);
     }
 
     /** Fences the previous writer, and continues from the last point that can be read. */
@@ -76,7 +76,7 @@ public final class Writer implements AutoCloseable {
                 return writer.runUntilComplete(startMs);
             }
         } catch (StorageException e) {
-            throw explained(e, settings);
+            throw StoreErrors.explained(e, settings);
         }
     }
 
@@ -89,22 +89,6 @@ public final class Writer implements AutoCloseable {
             final Point last = Journal.isLeased(reader.summary(), settings.nowMs()) ? reader.last(true) : null;
             return last == null ? settings : settings.excluding(last.excluded());
         }
-    }
-
-    /** Replaces the advice of the log's error, which is for an application's own log. */
-    static BackupException explained(StorageException failure, WriterSettings settings) {
-        if (failure instanceof WriterFencedException) {
-            return new BackupException(
-                    "another writer has taken the backup over: location=" + settings.location()
-                            + "; run this again if that writer does not continue",
-                    failure);
-        }
-        final String advice = failure instanceof DiskFullException
-                ? "give the work directory 256 MiB of free space, or choose another: directory="
-                        + settings.workDirectory()
-                : "check that the store is reachable and writable, and has space";
-        return new BackupException(
-                "the backup cannot be written: " + JournalReader.problemOf(failure) + "; " + advice, failure);
     }
 
     private BackupDescription runUntilComplete(long startMs) throws InterruptedException {
@@ -146,6 +130,7 @@ public final class Writer implements AutoCloseable {
                     settings.location());
             point.onDamage(damagedBelow);
         }
+        registration.beforeCut();
         rounds.catchUp(deadlineNs);
         // No two points have the same time, so that each can be chosen.
         final long nowMs = settings.nowMs();
@@ -185,7 +170,7 @@ public final class Writer implements AutoCloseable {
         }
         // A reader sees only uploaded points, so the last of those stays while the store is full.
         try (JournalReader reader = new JournalReader(store, clusterId)) {
-            final Point oldest = reader.atTime(nowMs - point.keepMs(), true);
+            final Point oldest = PointTimes.at(reader, nowMs - point.keepMs(), true);
             if (oldest != null) {
                 final long start = Math.min(oldest.firstNeeded(), point.firstNeeded());
                 journal.expire(start, oldest.timeMs());

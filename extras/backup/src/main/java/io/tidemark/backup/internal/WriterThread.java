@@ -149,7 +149,8 @@ public final class WriterThread {
         if (!isOutage || (current != null && current.hasLostJournal())) {
             closeWriter();
         }
-        final Throwable shown = failure instanceof StorageException ofLog ? Writer.explained(ofLog, settings) : failure;
+        final Throwable shown =
+                failure instanceof StorageException ofLog ? StoreErrors.explained(ofLog, settings) : failure;
         warn("the backup has failed, and tries again", shown instanceof BackupException ? shown.getMessage() : shown);
     }
 
