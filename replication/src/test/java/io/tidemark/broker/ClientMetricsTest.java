@@ -102,6 +102,12 @@ class ClientMetricsTest {
             assertEquals(2, metrics.value("producer.errors"));
             assertEquals(1, broker.value("commit.latency.seconds"));
 
+            Consumer consumer = client.consumer();
+            consumer.assign("t");
+            consumer.seek("t", 0, 99);
+            assertThrows(TidemarkException.class, () -> consumer.poll(WAIT));
+            assertEquals(1, metrics.value("consumer.errors"));
+
             cluster.close(2);
             broker.await(1, "isr.shrinks");
             long retries = metrics.value("producer.retries");
@@ -113,11 +119,6 @@ class ClientMetricsTest {
             assertEquals(retries + 2, metrics.value("producer.retries"));
             assertEquals(rejections + 3, broker.value("produce.errors"));
 
-            Consumer consumer = client.consumer();
-            consumer.assign("t");
-            consumer.seek("t", 0, 99);
-            assertThrows(TidemarkException.class, () -> consumer.poll(WAIT));
-            assertEquals(1, metrics.value("consumer.errors"));
             consumer.seek("t", 0, 0);
             assertEquals(2, consumer.poll(WAIT).size());
             client.admin().deleteTopic("t");

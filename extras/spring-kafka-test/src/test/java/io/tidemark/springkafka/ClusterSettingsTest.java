@@ -51,7 +51,12 @@ final class ClusterSettingsTest {
                 log.retention.hours=2
                 """;
         try (var cluster = cluster(Map.of(
-                        "brokerProperties", properties, "brokerPropertiesLocation", "classpath:broker.properties"));
+                        "count",
+                        2,
+                        "brokerProperties",
+                        properties,
+                        "brokerPropertiesLocation",
+                        "classpath:broker.properties"));
                 Admin admin =
                         Admin.create(Map.of("bootstrap.servers", cluster.start().kafkaAddresses()))) {
             var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
