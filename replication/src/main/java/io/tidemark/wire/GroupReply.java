@@ -20,7 +20,10 @@ public record GroupReply(
         List<Transaction> transactions) {
     public static final GroupReply OK = of(ErrorCode.NONE, "");
 
-    /** Starts the message of a rejection for lack of memory, which shares its code with other limits. */
+    /**
+     * Starts the message of a rejection for lack of memory, which shares its code with other limits. Released clients
+     * compare this text, so it is part of the protocol.
+     */
     public static final String FULL = "the coordinator is full";
 
     private static final String MEMBER_DETAILS = ":details";

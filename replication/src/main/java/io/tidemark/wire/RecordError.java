@@ -16,7 +16,11 @@ import org.jetbrains.annotations.ApiStatus;
 public record RecordError(int index, String message) {
     /** The schema version from which a peer gets the list. */
     public static final int SINCE_VERSION = 3;
-    /** The message for a missing key, by which a producer tells it from an invalid timestamp in the same batch. */
+
+    /**
+     * The message for a missing key, by which a producer tells it from an invalid timestamp in the same batch. Released
+     * clients compare this text, so it is part of the protocol.
+     */
     public static final String NO_KEY = "a compacted topic requires keys, but field=key of the record is null";
 
     /** Encodes each error as its index, the length of its message, and the message in UTF-8. */
