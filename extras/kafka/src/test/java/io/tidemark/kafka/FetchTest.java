@@ -41,6 +41,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterAll;
@@ -250,6 +251,40 @@ class FetchTest {
                 Errors.INVALID_RECORD,
                 send(socket, produce(topic, batch("no key"))).errorCode());
         assertError(Errors.POLICY_VIOLATION, deleteRecords(socket, topic, 1, 2).errorCode());
+    }
+
+    // KafkaJS does not move past a batch without records, and repeats its request as soon as it has the reply.
+    @Test
+    void aRepeatedFetchOfEmptyBatchesWaitsForARecord() {
+        createTopic(
+                cluster,
+                NewTopic.builder(topic)
+                        .partitions(1)
+                        .replicationFactor(1)
+                        .setting("cleanup.policy", "compact")
+                        .setting("delete.retention.ms", "0")
+                        .setting("max.compaction.lag.ms", "100"));
+        append(MemoryRecords.withRecords(
+                Compression.NONE, new SimpleRecord(System.currentTimeMillis(), new byte[1], null)));
+        KafkaFixture.await(
+                "compaction",
+                () -> send(socket, fetch(topic, 0)).records().sizeInBytes()
+                        == DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
+        FetchRequestData request = fetch(topic, 0).setMaxWaitMs(WAIT_MS);
+
+        socket.send(request, 12);
+        try (KafkaSocket other = cluster.connect(1)) {
+            // A connection's first such reply does not wait.
+            assertEquals(
+                    DefaultRecordBatch.RECORD_BATCH_OVERHEAD,
+                    send(other, request).records().sizeInBytes());
+        }
+        append(MemoryRecords.withRecords(
+                Compression.NONE, new SimpleRecord(System.currentTimeMillis(), new byte[1], "new".getBytes(UTF_8))));
+
+        assertEquals(
+                List.of("new"),
+                values(partitions(socket.receive(FetchResponseData.class)).get(0)));
     }
 
     @Test

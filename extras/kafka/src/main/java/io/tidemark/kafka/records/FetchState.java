@@ -47,6 +47,7 @@ final class FetchState implements ClientSession.State {
     private @Nullable PendingFetch current;
     private @Nullable PartitionId firstSkipped;
     private boolean wasDeferred;
+    private boolean sentOnlyEmptyBatches;
 
     private FetchState(BrokerView broker, ClientSession session) {
         this.requests = new PartitionRequests(broker, session);
@@ -85,7 +86,13 @@ final class FetchState implements ClientSession.State {
         current = fetch;
     }
 
-    void onFinished(@Nullable PartitionId skipped) {
+    /** Returns whether the previous reply had batches, but no record. */
+    boolean sentOnlyEmptyBatches() {
+        return sentOnlyEmptyBatches;
+    }
+
+    void onFinished(@Nullable PartitionId skipped, boolean hasOnlyEmptyBatches) {
+        sentOnlyEmptyBatches = hasOnlyEmptyBatches;
         current = null;
         firstSkipped = skipped;
     }

@@ -16,6 +16,7 @@ import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.jspecify.annotations.Nullable;
 
 /** One partition of a Fetch: its part of the reply, and its latest read, which may not fit into the reply. */
@@ -89,6 +90,19 @@ final class FetchedPartition {
     /** Returns the size of the latest read, until it is kept or released. */
     int readBytes() {
         return read.length();
+    }
+
+    /** Returns whether the latest read has no record. Its length nearly always decides that, without a look at it. */
+    boolean hasReadOnlyEmptyBatches() {
+        if (read.length() % DefaultRecordBatch.RECORD_BATCH_OVERHEAD != 0) {
+            return false;
+        }
+        for (int at = 0; at < read.length(); at += DefaultRecordBatch.RECORD_BATCH_OVERHEAD) {
+            if (read.buffer().getInt(read.index() + at + DefaultRecordBatch.RECORDS_COUNT_OFFSET) != 0) {
+                return false;
+            }
+        }
+        return true;
     }
 
     boolean hasMoreRecords() {

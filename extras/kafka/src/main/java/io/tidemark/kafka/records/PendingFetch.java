@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  * replies first, and the first is added whatever its size. Every partition therefore gets its turn.
  *
  * <p>A partition whose records are not in memory is read again after its load, and does not delay the others.
+ *
+ * <p>A log can end with batches that have no record, after a compaction or a restore. Most clients move past them, but
+ * KafkaJS fetches the same offset again at once, thousands of times a second. So after a reply that had nothing else,
+ * such batches no longer end the wait.
  */
 final class PendingFetch {
     /** The default of Kafka's broker setting fetch.max.bytes. */
@@ -66,6 +70,10 @@ final class PendingFetch {
     private int prepaidReads;
 
     private int bytes;
+
+    /** The part of {@link #bytes} that belongs to reads without a record. */
+    private int emptyBytes;
+
     private int readsKept;
     private int aborted;
     private boolean isFull;
@@ -181,11 +189,12 @@ final class PendingFetch {
         } else if (size > 0
                 && aborted < ABORTED_MAX
                 && (bytes == 0 || size <= Math.min(partition.remainingBytes(), maxBytes - bytes))) {
+            emptyBytes += partition.hasReadOnlyEmptyBatches() ? size : 0;
             aborted += partition.keepRead();
             bytes += size;
             readsKept++;
             isFull |= bytes >= maxBytes || aborted >= ABORTED_MAX;
-            isDue |= bytes >= minBytes
+            isDue |= bytes - (state.sentOnlyEmptyBatches() ? emptyBytes : 0) >= minBytes
                     || partition.hasMoreRecords()
                     || partition.hasAborted()
                     || readsKept >= READS_KEPT_MAX;
@@ -250,7 +259,7 @@ final class PendingFetch {
         if (loadDeadline != null) {
             loadDeadline.cancel();
         }
-        state.onFinished(firstSkipped);
+        state.onFinished(firstSkipped, bytes > 0 && bytes == emptyBytes);
         for (FetchedPartition partition : partitions.values()) {
             if (partition.isQuiet(state.watched(partition.id()))) {
                 state.session().setQuiet(partition.topic(), partition.id());
