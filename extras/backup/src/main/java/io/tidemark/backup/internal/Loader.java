@@ -34,6 +34,12 @@ final class Loader implements AutoCloseable {
     /** Stays well within the 31 bits that a batch has for its offsets. */
     private static final int SPAN_MAX = 1 << 30;
 
+    /**
+     * The most offsets that extend a partition's last batch beyond its records. KafkaJS never passes a batch without
+     * records, and would show a lag for ever. It does pass these offsets, but fetches the batch again for each.
+     */
+    private static final int TAIL_MAX = 100;
+
     private record Append(CompletableFuture<PreparedAppendCall.Outcome> outcome, long nextOffset, int bytes) {}
 
     /** A partition of the cluster. */
@@ -82,16 +88,20 @@ final class Loader implements AutoCloseable {
         return Objects.requireNonNull(targets.get(source)).nextOffset < offset;
     }
 
+    /** The newest chunk waits, so that the markers after a partition's last record need no batch of their own. */
     void onChunk(PartitionBackup source, byte[] chunk) {
+        if (chunk.length == 0) {
+            return;
+        }
         final Target target = Objects.requireNonNull(targets.get(source));
+        if (waitingBytes > WAITING_BYTES_MAX) {
+            targets.values().forEach(each -> flush(each, 0));
+        } else if (target.waitingBytes >= BatchPacker.BATCH_BYTES / 4 * 3) {
+            flush(target, 0);
+        }
         target.chunks.add(chunk);
         target.waitingBytes += chunk.length + OVERHEAD_BYTES;
         waitingBytes += chunk.length + OVERHEAD_BYTES;
-        if (target.waitingBytes >= BatchPacker.BATCH_BYTES / 4 * 3) {
-            flush(target, 0);
-        } else if (waitingBytes > WAITING_BYTES_MAX) {
-            targets.values().forEach(each -> flush(each, 0));
-        }
     }
 
     /** Marks a range of offsets as lost. */
@@ -123,6 +133,9 @@ final class Loader implements AutoCloseable {
                     packedTo = batch.nextOffset();
                 }
             }
+        }
+        if (offset - packedTo > TAIL_MAX) {
+            sendUpTo(target, packedTo);
         }
         sendUpTo(target, Math.max(offset, packedTo));
         target.chunks.clear();
