@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The state machine was upgraded to a version above this host's {@code logicVersion()}.
  *   <li>The state that the host has stored belongs to another log.
  *   <li>The log was deleted, was created again, or has lost records.
+ *   <li>The newest snapshot is beyond the log's end, as after a restore of the commands topic alone.
  *   <li>The log was trimmed, and no intact snapshot covers the trimmed commands. The host first waits for a running
  *       host to write one, and stops only when neither topic has grown for 10 s, or for {@code timeout} if that is
  *       shorter.

@@ -2,6 +2,7 @@ package io.tidemark.statemachine;
 
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.statemachine.core.Records;
 import io.tidemark.statemachine.core.Replica;
 import io.tidemark.statemachine.core.SnapshotScan;
@@ -108,6 +109,7 @@ final class SnapshotLoader implements AutoCloseable {
     }
 
     private void restoreAny(Replica replica, List<StoredSnapshot> newestFirst, long logStart, Runnable beforeRestore) {
+        requireCommandsReach(newestFirst.get(0).offset(), logStart);
         replica.requireVersion(newestFirst.get(0).version());
         beforeRestore.run();
         Exception first = null;
@@ -141,6 +143,34 @@ final class SnapshotLoader implements AutoCloseable {
                 offset,
                 first,
                 false);
+    }
+
+    /**
+     * A snapshot's request is a record of the commands topic. If that topic ends at 100 and the snapshot is at 150, the
+     * topic is from an earlier point. An earlier snapshot is no way out: when new commands have passed 150, the next host
+     * would start from the state that the lost commands had made.
+     */
+    private void requireCommandsReach(long offset, long logStart) {
+        final TopicPartition commands = host.settings.commands();
+        if (offset < reader.endOf(commands)) {
+            return;
+        }
+        final long end = reader.confirmedEndOf(commands);
+        if (offset >= end) {
+            final String snapshots = host.settings.snapshots().topic();
+            throw new HostStoppedException(
+                    "the state machine stopped, because its snapshot is newer than its commands: name="
+                            + host.settings.name() + ", snapshotOffset=" + offset + ", commandsEnd=" + end
+                            + "; stop all hosts, delete the topics " + commands.topic() + " and " + snapshots
+                            + " if a backup has them, and restore both from one point. If you have just done that,"
+                            + " choose an earlier point"
+                            + (logStart > 0
+                                    ? ""
+                                    : ". To continue without the later commands, delete only " + snapshots),
+                    end,
+                    null,
+                    false);
+        }
     }
 
     private void restore(Replica replica, StoredSnapshot snapshot) throws IOException {

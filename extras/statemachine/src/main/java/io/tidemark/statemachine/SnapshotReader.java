@@ -52,6 +52,11 @@ final class SnapshotReader implements AutoCloseable {
         return Objects.requireNonNull(consumer.endOffsets(List.of(either)).get(either));
     }
 
+    /** Unlike {@link #endOf}, this is never below what an earlier leader has committed. */
+    long confirmedEndOf(TopicPartition either) {
+        return Objects.requireNonNull(consumer.readBarrier(List.of(either)).get(either));
+    }
+
     /** Verifies the snapshots from an offset, or from the topic's start if that is higher, to its present end. */
     SnapshotScan scan(long from) {
         open(from);
@@ -65,7 +70,7 @@ final class SnapshotReader implements AutoCloseable {
     /** Starts a pass from an offset, or from the topic's start if that is higher, to its present end. */
     void open(long from) {
         consumer.assign(List.of(partition));
-        end = Objects.requireNonNull(consumer.readBarrier(List.of(partition)).get(partition));
+        end = confirmedEndOf(partition);
         seek(Math.min(end, Math.max(from, startOf(partition))));
     }
 
