@@ -115,8 +115,8 @@ final class LogRestore {
         if (check.first() == null) {
             return;
         }
-        final String problem = String.valueOf(check.first().getMessage()).split(";", 2)[0] + ", lostOffsets="
-                + lostOffsets + ", lostBelowOffset=" + check.lost().end();
+        final String problem = check.first().problem() + ", lostOffsets=" + lostOffsets + ", lostBelowOffset="
+                + check.lost().end();
         if (!salvages) {
             throw new CorruptLogException(
                     problem + "; nothing was restored, and no log was fenced; put the objects back, restore the log"
@@ -296,10 +296,10 @@ final class LogRestore {
         }
     }
 
-    private void lose(Log log, long nextOffset, CorruptLogException cause) {
+    private void lose(Log log, long nextOffset, DamagedObjectException cause) {
         Warnings.ofLog("the new log lacks records, which its tails report as lost: directory=" + directory
                 + ", fromOffset=" + log.logEndOffset() + ", nextOffset=" + nextOffset + ", cause="
-                + String.valueOf(cause.getMessage()).split(";", 2)[0]);
+                + cause.problem());
         while (log.logEndOffset() < nextOffset) {
             final long from = log.logEndOffset();
             final byte[] lost = LostBatch.encode(

@@ -4,6 +4,7 @@ import io.tidemark.log.archive.remote.RemoteAccess;
 import io.tidemark.log.archive.upload.Audit;
 import io.tidemark.log.archive.upload.DamagedObjectException;
 import io.tidemark.log.archive.upload.Manifest;
+import io.tidemark.log.archive.upload.MissingManifest;
 import io.tidemark.log.archive.upload.OffsetRanges;
 import io.tidemark.log.archive.upload.RestorePoint;
 import io.tidemark.log.format.BatchDescriptor;
@@ -13,7 +14,6 @@ import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.io.internal.Warnings;
-import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.store.ArchiveOpening;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
@@ -86,12 +86,7 @@ public final class RemoteLog implements AutoCloseable {
     }
 
     private Manifest manifest() {
-        return findManifest()
-                .orElseThrow(() -> new RemoteStoreException(
-                        "the location has no archive: location=" + location + ", missingKey=" + Manifest.KEY
-                                + "; check the location, and that the store is mounted; a lost manifest can be replaced"
-                                + " with the file " + LogFile.REMOTE.text() + " beside the log's segments",
-                        null));
+        return findManifest().orElseThrow(() -> MissingManifest.noArchive(location));
     }
 
     private Optional<Manifest> findManifest() {

@@ -15,6 +15,7 @@ import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.internal.Advised;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.state.LogContext;
@@ -108,7 +109,7 @@ public final class Detachment {
 
     private String unchanged(String problem, String advice, Exception cause) {
         return "the log was not detached, because archived records " + problem + ": directory=" + directory + ", cause="
-                + String.valueOf(cause.getMessage()).split(";", 2)[0] + "; " + advice + ", or " + DISCARD;
+                + Advised.problemOf(cause) + "; " + advice + ", or " + DISCARD;
     }
 
     /** Checks the new segments, and writes their indexes. Only a close frees the heap that those take. */

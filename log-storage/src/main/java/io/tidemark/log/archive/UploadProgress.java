@@ -4,6 +4,7 @@ import io.tidemark.log.RemoteStatus;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.WriterFencedException;
 import io.tidemark.log.archive.remote.RemoteFile;
+import io.tidemark.log.io.internal.Advised;
 import io.tidemark.log.io.internal.LoggerNames;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.state.LogContext;
@@ -156,7 +157,9 @@ final class UploadProgress {
         if (mustWarn) {
             log(
                     isFinal ? Level.ERROR : Level.WARNING,
-                    cause.getMessage() + (isFinal ? "" : "; the records stay on the disk, and the upload is repeated"));
+                    String.valueOf(cause.getMessage()),
+                    isFinal ? "" : "; the records stay on the disk, and the upload is repeated",
+                    cause);
         }
     }
 
@@ -168,7 +171,7 @@ final class UploadProgress {
             maintenanceWarnAtMs = mustWarn ? clock.nowMs() + WARNING_INTERVAL_MS : maintenanceWarnAtMs;
         }
         if (mustWarn && cause != null) {
-            log(Level.WARNING, String.valueOf(cause.getMessage()));
+            log(Level.WARNING, String.valueOf(cause.getMessage()), "", cause);
         }
     }
 
@@ -184,14 +187,21 @@ final class UploadProgress {
             auditWarnAtMs = mustWarn ? clock.nowMs() + WARNING_INTERVAL_MS : auditWarnAtMs;
         }
         if (mustWarn && cause != null) {
-            log(lost != null ? Level.ERROR : Level.WARNING, String.valueOf(cause.getMessage()));
+            log(lost != null ? Level.ERROR : Level.WARNING, String.valueOf(cause.getMessage()), "", cause);
         }
     }
 
     void log(Level level, String message) {
+        log(level, message, "", null);
+    }
+
+    /** {@code advice} is for an application's own log, and begins with a semicolon. */
+    void log(Level level, String problem, String advice, @Nullable StorageException cause) {
         final BiConsumer<Level, String> receiver = listener.get();
-        final String text = message + "; directory=" + context.files().directory();
-        if (receiver == null) {
+        final String text = problem + advice + "; directory=" + context.files().directory();
+        if (receiver instanceof Advised.Listener withoutAdvice) {
+            withoutAdvice.onProblem(level, problem, cause);
+        } else if (receiver == null) {
             System.getLogger(LoggerNames.LOG).log(level, text);
         } else {
             receiver.accept(level, text);

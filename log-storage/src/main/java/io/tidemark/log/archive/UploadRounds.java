@@ -147,7 +147,11 @@ final class UploadRounds {
         } finally {
             final String warning = writer.takeWarning();
             if (warning != null) {
-                progress.log(Level.WARNING, warning);
+                progress.log(
+                        Level.WARNING,
+                        warning,
+                        "; give it more space, or lower remoteGracePeriod or the retention",
+                        null);
             }
             segments.remote().confirm(writer.manifest());
         }

@@ -15,6 +15,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -190,6 +191,20 @@ public final class DirectoryObjectStore implements ObjectStore {
             throw new IOException("directory cannot be listed: directory=" + root.resolve(prefix), e);
         }
         return List.copyOf(first);
+    }
+
+    @Override
+    public List<Listed> listDetails(String prefix, String afterKey, int keysMax) throws IOException {
+        final List<Listed> objects = new ArrayList<>();
+        for (final String key : list(prefix, afterKey, keysMax)) {
+            try {
+                objects.add(new Listed(key, Files.size(pathOf(key)), false));
+            } catch (final NoSuchFileException deletedMeanwhile) {
+                // It stays in the page, because an empty page would end the listing.
+                objects.add(new Listed(key, -1, false));
+            }
+        }
+        return objects;
     }
 
     @Override

@@ -33,6 +33,14 @@ public interface ObjectStore extends Closeable {
     @SuppressWarnings("ArrayRecordComponent")
     record Versioned(byte[] bytes, String version) {}
 
+    /**
+     * What a listing says about an object.
+     *
+     * @param sizeBytes negative if it is unknown
+     * @param isCold whether its storage class may keep it from being read, as Glacier does until it is restored
+     */
+    record Listed(String key, long sizeBytes, boolean isCold) {}
+
     /** Opens the locations of one URI scheme. Found with {@link java.util.ServiceLoader}. */
     interface Provider {
         /** Returns the scheme in lower case, such as {@code s3}. */
@@ -86,6 +94,13 @@ public interface ObjectStore extends Closeable {
      * @param afterKey only greater keys are returned; may be empty
      */
     List<String> list(String prefix, String afterKey, int keysMax) throws IOException;
+
+    /** Like {@link #list}, with what the store knows about each object. The default knows only the keys. */
+    default List<Listed> listDetails(String prefix, String afterKey, int keysMax) throws IOException {
+        return list(prefix, afterKey, keysMax).stream()
+                .map(key -> new Listed(key, -1, false))
+                .toList();
+    }
 
     /** Deletes an object, if it exists. */
     void delete(String key) throws IOException;

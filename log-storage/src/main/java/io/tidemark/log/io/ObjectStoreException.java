@@ -20,11 +20,27 @@ public final class ObjectStoreException extends IOException {
     }
 
     private final Kind kind;
+    private final boolean isCold;
 
     /** Creates the exception. */
     public ObjectStoreException(Kind kind, String message, @Nullable Throwable cause) {
+        this(kind, message, cause, false);
+    }
+
+    private ObjectStoreException(Kind kind, String message, @Nullable Throwable cause, boolean isCold) {
         super(message, cause);
         this.kind = kind;
+        this.isCold = isCold;
+    }
+
+    /** Returns the permanent failure to read an object in a storage class such as Glacier. */
+    public static ObjectStoreException ofColdObject(String message) {
+        return new ObjectStoreException(Kind.PERMANENT, message, null, true);
+    }
+
+    /** Returns whether the failure is from {@link #ofColdObject}, so that other objects may still be readable. */
+    public boolean isColdObject() {
+        return isCold;
     }
 
     /** Returns what the failure says about another attempt. */

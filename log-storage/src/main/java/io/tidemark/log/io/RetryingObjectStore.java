@@ -47,7 +47,7 @@ public final class RetryingObjectStore implements ObjectStore {
     private static final long THROTTLED_PAUSE_NS_MIN = MILLISECONDS.toNanos(250);
     private static final long THROTTLED_PAUSE_NS_MAX = MILLISECONDS.toNanos(4_000);
 
-    /** Google Cloud Storage and Cloudflare R2 allow one write a second to one key. */
+    /** Cloudflare R2 allows one write a second to one key. */
     private static final long WRITE_SPACING_NS = MILLISECONDS.toNanos(1_100);
 
     /** A larger upload gets few attempts, because a link may be unable to carry it at all. */
@@ -171,6 +171,11 @@ public final class RetryingObjectStore implements ObjectStore {
     @Override
     public List<String> list(String prefix, String afterKey, int keysMax) throws IOException {
         return new Attempts(Operation.OTHER).run(() -> store.list(prefix, afterKey, keysMax));
+    }
+
+    @Override
+    public List<Listed> listDetails(String prefix, String afterKey, int keysMax) throws IOException {
+        return new Attempts(Operation.OTHER).run(() -> store.listDetails(prefix, afterKey, keysMax));
     }
 
     @Override

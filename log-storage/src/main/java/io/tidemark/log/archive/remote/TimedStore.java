@@ -109,6 +109,11 @@ public final class TimedStore implements ObjectStore {
     }
 
     @Override
+    public List<Listed> listDetails(String prefix, String afterKey, int keysMax) throws IOException {
+        return calls.call(progress -> store.listDetails(prefix, afterKey, keysMax));
+    }
+
+    @Override
     public void delete(String key) throws IOException {
         calls.call(progress -> {
             store.delete(key);

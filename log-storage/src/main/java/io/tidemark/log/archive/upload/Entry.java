@@ -29,6 +29,8 @@ public record Entry(
         String name) {
     public static final String PREFIX = "objects/";
 
+    static final String DATA_SUFFIX = ".data";
+
     private static final int DIGITS = 20;
     private static final Pattern KEY =
             Pattern.compile(PREFIX + "(\\d{20})-(\\d{1,18})-[0-9a-f]+-(\\d{1,18})\\.(?:data|page)(.*)");
@@ -62,7 +64,7 @@ public record Entry(
 
     /** Keys sort by end offset, so the objects that retention has dropped come first in a listing. */
     public String key() {
-        return keysFrom(endOffset) + "-" + name + (level == 0 ? ".data" : ".page");
+        return keysFrom(endOffset) + "-" + name + (level == 0 ? DATA_SUFFIX : ".page");
     }
 
     /** Returns a text that sorts just before the keys of the objects that end at an offset. */

@@ -21,6 +21,7 @@ public final class FullStore {
             Pattern.compile("No space left on device|Dis[ck] quota exceeded|not enough space on the disk");
 
     private static final int CAUSES_MAX = 8;
+    private static final int SAVED_MAX = 10_000;
     private static final long SEARCH_MS = 3_600_000;
 
     /** What a measure has achieved. */
@@ -73,8 +74,21 @@ public final class FullStore {
 
     static String warning(ObjectStore store) {
         return "the store of the archive is full, so deleted records are removed before their grace period ends,"
-                + " from the oldest: location=" + store.location()
-                + "; give it more space, or lower remoteGracePeriod or the retention";
+                + " from the oldest: location=" + store.location();
+    }
+
+    /**
+     * Ends the grace period of everything that the archive has dropped, so that a takeover finds room. A writer may be
+     * running, so the objects that it may yet name stay. Returns false if nothing was in its grace period.
+     */
+    public static boolean endGracePeriod(ObjectStore store) throws IOException {
+        final Manifest manifest = Audit.currentManifest(store);
+        final Sweep sweep = new Sweep(store, new EntryTree(store), new GracePeriod(store));
+        if (!sweep.cutShort(SAVED_MAX)) {
+            return false;
+        }
+        sweep.finish(new Sweep.Needed(List.of(manifest), 0), manifest.clock().archiveMs());
+        return true;
     }
 
     /** Deletes garbage, or else some saved manifests with their objects. Returns false if there is neither. */

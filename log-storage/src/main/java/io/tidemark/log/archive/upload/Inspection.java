@@ -4,8 +4,8 @@ import io.tidemark.log.io.ObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
-import java.util.NavigableSet;
-import java.util.TreeSet;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class Inspection {
     /** How closely objects are examined. */
     enum Depth {
-        /** A listing finds missing objects. Pages are verified on the way. */
+        /** A listing finds missing objects, and may show their sizes and storage classes. Pages are verified on the way. */
         KEYS,
         /** The index is at the end of an object, so it finds truncated ones. */
         INDEXES,
@@ -38,7 +38,7 @@ final class Inspection {
     private final ObjectStore store;
     private final Manifest manifest;
     private final EntryTree tree;
-    private final NavigableSet<String> listed = new TreeSet<>();
+    private final NavigableMap<String, ObjectStore.Listed> listed = new TreeMap<>();
     private boolean isListingComplete;
     private OffsetRanges suspects = OffsetRanges.NONE;
     private int requests;
@@ -106,6 +106,16 @@ final class Inspection {
         return entry.endOffset();
     }
 
+    /** Verifies the pages and the index of an offset, and returns the first offset of its object. */
+    long verifyIndex(long offset) throws IOException {
+        final Entry entry = find(offset);
+        if (entry == null) {
+            return offset;
+        }
+        readIndex(entry);
+        return entry.baseOffset();
+    }
+
     @Nullable
     Entry find(long offset) throws IOException {
         try {
@@ -126,19 +136,22 @@ final class Inspection {
                         .anyMatch(later.contents().entries()::contains);
     }
 
-    /** Whether a listing has an object. The offsets of the entries must rise. */
+    /** Whether a listing has an object, and does not suggest that a read would fail. Offsets must rise. */
     boolean isListed(Entry entry) throws IOException {
         String after = Entry.keysFrom(entry.endOffset());
-        while (!isListingComplete && listed.ceiling(entry.key()) == null) {
-            final List<String> keys = store.list(Entry.PREFIX, after, KEYS_MAX);
+        while (!isListingComplete && listed.ceilingKey(entry.key()) == null) {
+            final List<ObjectStore.Listed> keys = store.listDetails(Entry.PREFIX, after, KEYS_MAX);
             requests++;
             otherBytes += (long) keys.size() * KEY_BYTES;
             listed.clear();
-            listed.addAll(keys);
+            keys.forEach(object -> listed.put(object.key(), object));
             isListingComplete = keys.isEmpty();
-            after = keys.isEmpty() ? after : listed.last();
+            after = keys.isEmpty() ? after : listed.lastKey();
         }
-        return listed.contains(entry.key());
+        final ObjectStore.Listed object = listed.get(entry.key());
+        return object != null
+                && !object.isCold()
+                && (object.sizeBytes() < 0 || object.sizeBytes() == entry.objectBytes());
     }
 
     private BlockIndex readIndex(Entry entry) throws IOException {

@@ -1,7 +1,6 @@
 package io.tidemark.log.archive.upload;
 
 import io.tidemark.log.CleanupPolicy;
-import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.format.BatchDescriptor;
@@ -39,7 +38,7 @@ public record Manifest(
     public static final String KEY = "manifest";
 
     /** Has room for the most positions that a log can have. */
-    private static final int BYTES_MAX = 4 << 20;
+    static final int BYTES_MAX = 4 << 20;
 
     /**
      * The process that wrote the manifest.
@@ -150,6 +149,21 @@ public record Manifest(
         return policy != null && CleanupPolicy.parse(policy).compacts();
     }
 
+    /** Returns this manifest with other reader positions. */
+    public Manifest withPositions(Map<String, Long> others) {
+        return new Manifest(sequence, writer, clock, contents, settings, others);
+    }
+
+    /**
+     * Returns this manifest as if its writer had run until a time by the wall clock, but at most for one grace period.
+     * A wrong clock therefore cannot end the grace period of what the last write has dropped.
+     */
+    public Manifest agedUntil(long wallMs) {
+        final long passedMs = Math.max(0, Math.min(wallMs - clock.wallMs, SettingsFile.gracePeriodMs(settings)));
+        final Clock later = new Clock(clock.archiveMs + passedMs, clock.storeMs, clock.wallMs);
+        return new Manifest(sequence, writer, later, contents, settings, positions);
+    }
+
     /** Returns the offset from which a later manifest has other objects, without those below its start. */
     long firstChange(Manifest later) {
         final Set<Entry> kept = new HashSet<>(later.contents.entries);
@@ -166,7 +180,7 @@ public record Manifest(
         return found == null ? null : unseal(found, "location=" + store.location() + ", key=" + saved.key());
     }
 
-    private static @Nullable Manifest unseal(ObjectStore.Versioned found, String source) {
+    static @Nullable Manifest unseal(ObjectStore.Versioned found, String source) {
         final String text = SmallFile.unsealed(new String(found.bytes(), StandardCharsets.UTF_8), source);
         return text == null ? null : parse(text);
     }
@@ -180,8 +194,7 @@ public record Manifest(
         final String source = "location=" + store.location() + ", key=" + KEY;
         final Manifest manifest = unseal(found, source);
         if (manifest == null) {
-            throw new CorruptLogException("the manifest of the archive is corrupt: " + source + "; replace it with "
-                    + MissingManifest.LOCAL_FILE);
+            throw MissingManifest.corrupt(source);
         }
         return new Stored(manifest, found.version());
     }
@@ -198,7 +211,8 @@ public record Manifest(
         store.put(saved.key(), text.length, () -> new ByteArrayInputStream(text));
     }
 
-    private byte[] sealed() {
+    /** Returns the bytes that the store has. */
+    public byte[] sealed() {
         return SmallFile.sealed(encode()).getBytes(StandardCharsets.UTF_8);
     }
 

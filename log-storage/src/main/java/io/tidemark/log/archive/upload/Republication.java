@@ -3,6 +3,7 @@ package io.tidemark.log.archive.upload;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.io.internal.Advised;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -82,7 +83,7 @@ final class Republication {
                     throw new CorruptLogException(
                             "records of the log are neither on its disk nor in its archive: fromOffset=" + next
                                     + ", cause="
-                                    + String.valueOf(e.getMessage()).split(";", 2)[0]
+                                    + Advised.problemOf(e)
                                     + "; put the object back, or give up the records below offset "
                                     + Math.min(after, local.startOffset()) + " with deleteRecordsBefore",
                             e);
