@@ -10,6 +10,7 @@ import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.nio.file.FileSystemException;
 import java.security.cert.CertificateException;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -31,7 +32,7 @@ import software.amazon.awssdk.core.exception.SdkServiceException;
  */
 final class Failures {
     private static final int CAUSES_MAX = 16;
-    private static final Pattern CODE = Pattern.compile("[A-Z]{1,8}[a-z][A-Za-z.]{1,55}(MD5|256Mismatch)?");
+    private static final Pattern CODE = Pattern.compile("(KMS\\.)?[A-Z]{1,8}[a-z][A-Za-z.]{1,55}(MD5|256Mismatch)?");
     private static final Pattern REGION = Pattern.compile("[a-z]{2,4}(-[a-z]{2,16}){1,2}-\\d{1,2}");
     /** Leaves out the exceptions of parsers, which quote their input. */
     private static final Pattern NETWORK = Pattern.compile("(javax?|sun|org\\.apache\\.(hc|http))\\..*");
@@ -81,7 +82,7 @@ final class Failures {
             return new InterruptedIOException("the S3 request was interrupted" + where);
         }
         if (failure instanceof AwsServiceException response) {
-            return ofResponse(where, response);
+            return ofResponse(where, response, encryptionAdvice(operation, location, response));
         }
         if (isClientBroken(failure)) {
             return new ObjectStoreException(
@@ -110,19 +111,20 @@ final class Failures {
         return failure instanceof SdkException sdk ? sdk.rawMessage() : failure.toString();
     }
 
-    private static IOException ofResponse(String where, AwsServiceException response) {
+    private static IOException ofResponse(String where, AwsServiceException response, String furtherAdvice) {
         final String code = codeOf(response);
         if (code.equals("NoSuchBucket")) {
             return permanent("the bucket does not exist" + where + "; create it, or correct the location");
         }
         if (isFull(response)) {
             return new NoSpaceException("the S3 store is full, or its quota is used up" + where + describe(response)
-                    + "; add space, raise the quota, or lower the log's retention");
+                    + "; add space, or raise the quota");
         }
-        return new ObjectStoreException(
-                kindOf(response),
-                "the S3 server refused a request" + where + describe(response) + adviceFor(response),
-                null);
+        final String message =
+                "the S3 server refused a request" + where + describe(response) + adviceFor(response) + furtherAdvice;
+        return code.equals("InvalidObjectState")
+                ? ObjectStoreException.ofColdObject(message)
+                : new ObjectStoreException(kindOf(response), message, null);
     }
 
     private static boolean isFull(AwsServiceException response) {
@@ -241,6 +243,7 @@ final class Failures {
             case "InvalidObjectState" ->
                 "; the object is in Glacier or another storage class that cannot be read: restore the objects of the"
                         + " location to a standard class, and remove the lifecycle rule that moves them";
+            case "NotImplemented" -> adviceFor(501);
             case "EntityTooLarge", "MaxMessageLengthExceeded" -> adviceFor(413);
             case "MissingContentMD5" ->
                 "; the bucket needs a checksum: use a JVM that allows MD5, or a client that adds one";
@@ -249,6 +252,33 @@ final class Failures {
                         ? regionAdvice(response)
                         : adviceFor(kindOf(response) == Kind.THROTTLED ? 429 : response.statusCode());
         };
+    }
+
+    /** A bucket policy's denial does not say which of its conditions has failed. */
+    private static String encryptionAdvice(String operation, S3Location location, AwsServiceException response) {
+        final String code = codeOf(response);
+        final boolean isDenied = code.equals("AccessDenied");
+        if (code.toLowerCase(Locale.ROOT).startsWith("kms") && kindOf(response) == Kind.PERMANENT) {
+            return "; check that the KMS key, or the one in sseKmsKeyId, exists in the bucket's region and is enabled";
+        }
+        if (!operation.equals("put") && !operation.equals("replace")) {
+            return isDenied && (operation.equals("get") || operation.equals("read"))
+                    ? "; an object that is encrypted with a KMS key also needs kms:Decrypt"
+                    : "";
+        }
+        if (location.sse() == null) {
+            return isDenied
+                    ? "; if the bucket's policy requires server-side encryption, add sse=AES256 or sse=aws:kms to the"
+                            + " location, and sseKmsKeyId=ARN if it requires a certain key"
+                    : "";
+        }
+        if (isDenied) {
+            return "; also check that sse and sseKmsKeyId are what the bucket's policy requires, and that a KMS key"
+                    + " allows kms:GenerateDataKey";
+        }
+        return code.equals("NotImplemented") || code.equals("InvalidArgument") || code.equals("InvalidRequest")
+                ? "; the server must also support sse=" + location.sse() + ", for which it may need a key and HTTPS"
+                : "";
     }
 
     private static String regionAdvice(AwsServiceException response) {
@@ -270,7 +300,7 @@ final class Failures {
             case 413 ->
                 "; the server or a proxy limits the size of a request: raise that limit to 128 MiB, as with"
                         + " client_max_body_size in nginx";
-            case 429 -> "; the server limits the rate of requests: if that persists, raise uploadInterval";
+            case 429 -> "; the server limits the rate of requests: if that persists, raise the interval of the uploads";
             case 501 -> "; use a server that supports conditional writes";
             default -> status >= 500 ? "; if that persists, check the server" : "";
         };

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param prefix empty, or ends with {@code /}
  * @param usesSdkChain whether the SDK's default chains may look for credentials and a region
+ * @param sse the server-side encryption that each write asks for
  */
 record S3Location(
         String bucket,
@@ -25,17 +26,21 @@ record S3Location(
         @Nullable URI endpoint,
         @Nullable String region,
         @Nullable Boolean pathStyle,
-        boolean usesSdkChain) {
+        boolean usesSdkChain,
+        @Nullable String sse,
+        @Nullable String sseKmsKeyId) {
     /** S3 allows keys of 1,024 bytes. */
     static final int PREFIX_LENGTH_MAX = 512;
 
     private static final int ENDPOINT_LENGTH_MAX = 512;
     private static final int PORT_MAX = 65_535;
-    private static final List<String> PARAMETERS = List.of("endpoint", "region", "pathStyle", "credentials");
+    private static final List<String> PARAMETERS =
+            List.of("endpoint", "region", "pathStyle", "credentials", "sse", "sseKmsKeyId");
     private static final Pattern BUCKET = Pattern.compile("[a-z0-9][a-z0-9._-]{1,61}[a-z0-9]");
     private static final Pattern PREFIX = Pattern.compile("((?!\\.\\.?/)[\\w.=-]+/)*");
     private static final Pattern ENDPOINT = Pattern.compile("https?://[\\w.:\\[\\]-]+(/[\\w.~-]+)*/?");
     private static final Pattern REGION = Pattern.compile("[A-Za-z0-9][A-Za-z0-9-]{0,62}");
+    private static final Pattern KMS_KEY_ID = Pattern.compile("[\\w:/.-]{1,512}");
     private static final String WHERE_CREDENTIALS_GO =
             "credentials belong in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or in the AWS profile file";
 
@@ -66,13 +71,26 @@ record S3Location(
         check(
                 credentials == null || credentials.equals("default"),
                 "the only value of credentials is default; " + WHERE_CREDENTIALS_GO);
+        final String sse = parameters.get("sse");
+        final String keyId = parameters.get("sseKmsKeyId");
+        checkEncryption(sse, keyId);
         return new S3Location(
                 bucket,
                 prefix,
                 endpointOf(parameters.get("endpoint")),
                 region,
                 pathStyle == null ? null : Boolean.valueOf(pathStyle),
-                credentials != null);
+                credentials != null,
+                sse,
+                keyId);
+    }
+
+    private static void checkEncryption(@Nullable String sse, @Nullable String keyId) {
+        check(sse == null || sse.matches("AES256|aws:kms(:dsse)?"), "sse must be AES256, aws:kms or aws:kms:dsse");
+        if (keyId != null) {
+            check(sse != null && !sse.equals("AES256"), "sseKmsKeyId needs sse=aws:kms");
+            check(KMS_KEY_ID.matcher(keyId).matches(), "sseKmsKeyId must be the ARN, the id or the alias of a KMS key");
+        }
     }
 
     private static Map<String, String> parametersOf(@Nullable String query) {
@@ -123,7 +141,9 @@ record S3Location(
                 endpoint != null || otherEndpoint == null ? endpoint : endpointOf(otherEndpoint.toString()),
                 region != null ? region : otherRegion,
                 pathStyle,
-                usesSdkChain);
+                usesSdkChain,
+                sse,
+                sseKmsKeyId);
     }
 
     /** Few servers other than Amazon's have a host name for each bucket. */
@@ -146,6 +166,12 @@ record S3Location(
         }
         if (usesSdkChain) {
             query.add("credentials=default");
+        }
+        if (sse != null) {
+            query.add("sse=" + sse);
+        }
+        if (sseKmsKeyId != null) {
+            query.add("sseKmsKeyId=" + sseKmsKeyId);
         }
         final String path = bucket + "/" + prefix;
         return "s3://" + path.substring(0, path.length() - 1) + query;

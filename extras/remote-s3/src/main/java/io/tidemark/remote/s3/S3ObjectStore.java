@@ -34,6 +34,11 @@ import software.amazon.awssdk.services.s3.S3ServiceClientConfiguration;
  *   <dd>{@code default} uses the SDK's default chains for the credentials and the region, which include the roles of
  *       pods, containers and instances. Without it, credentials come only from system properties, the environment and
  *       the AWS profile file, in this order.
+ *   <dt>{@code sse}
+ *   <dd>The server-side encryption that each write asks for: {@code AES256} for SSE-S3, {@code aws:kms} or {@code
+ *       aws:kms:dsse}. It is needed only if the bucket's policy requires that header.
+ *   <dt>{@code sseKmsKeyId}
+ *   <dd>The ARN, the id or the alias of the KMS key. Without it, the server chooses the key.
  * </dl>
  *
  * <p>Role and SSO profiles need {@code credentials=default}, and SSO also needs the SDK's {@code sso} module. That
@@ -103,8 +108,9 @@ public final class S3ObjectStore implements RetryingObjectStore.Adjustable {
      * credentials, checksums, timeouts and whether an interrupt ends a call. The store replaces the client's retry
      * strategy for its own requests.
      *
-     * @param location names the bucket and the prefix. Its parameters only become part of {@link #location()}, for
-     *     programs that open the store without this client. The endpoint and the region default to the client's.
+     * @param location names the bucket and the prefix. Its parameters for encryption apply. The others only become part
+     *     of {@link #location()}, for programs that open the store without this client. The endpoint and the region
+     *     default to the client's.
      * @throws IllegalArgumentException if the location is invalid
      */
     public static S3ObjectStore open(URI location, S3Client client) {
@@ -150,6 +156,11 @@ public final class S3ObjectStore implements RetryingObjectStore.Adjustable {
     @Override
     public List<String> list(String prefix, String afterKey, int keysMax) throws IOException {
         return requests.list(prefix, afterKey, keysMax);
+    }
+
+    @Override
+    public List<Listed> listDetails(String prefix, String afterKey, int keysMax) throws IOException {
+        return requests.listDetails(prefix, afterKey, keysMax);
     }
 
     @Override

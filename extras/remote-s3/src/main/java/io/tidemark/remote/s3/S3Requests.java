@@ -7,6 +7,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
@@ -24,6 +25,7 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.HeadObjectRequest;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.ObjectStorageClass;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Object;
@@ -77,12 +79,15 @@ final class S3Requests implements ObjectStore {
         return clients.send(timeout.get(), request);
     }
 
+    /** Every write begins here. A read must not have the headers for encryption. */
     private PutObjectRequest.Builder putRequest(String name, @Nullable String md5) {
         return PutObjectRequest.builder()
                 .overrideConfiguration(clients.overrides())
                 .bucket(location.bucket())
                 .key(name)
-                .contentMD5(md5);
+                .contentMD5(md5)
+                .serverSideEncryption(location.sse())
+                .ssekmsKeyId(location.sseKmsKeyId());
     }
 
     /** A bucket with Object Lock rejects a write without a checksum, and every server knows this one. */
@@ -310,6 +315,11 @@ final class S3Requests implements ObjectStore {
 
     @Override
     public List<String> list(String prefix, String afterKey, int keysMax) throws IOException {
+        return listDetails(prefix, afterKey, keysMax).stream().map(Listed::key).toList();
+    }
+
+    @Override
+    public List<Listed> listDetails(String prefix, String afterKey, int keysMax) throws IOException {
         final String directory = resolve(prefix, DIRECTORY);
         if (keysMax < 1) {
             throw new IllegalArgumentException("keysMax must be positive: keysMax=" + keysMax);
@@ -333,23 +343,32 @@ final class S3Requests implements ObjectStore {
                 throw Failures.of("list", location, prefix, e);
             }
             final boolean isTruncated = required(page.isTruncated(), "IsTruncated", prefix);
-            final List<String> keys = page.contents().stream()
-                    .map(S3Object::key)
-                    .filter(name -> name != null && name.startsWith(directory))
-                    .map(name -> name.substring(location.prefix().length()))
-                    .filter(key ->
-                            key.compareTo(afterKey) > 0 && KEY.matcher(key).matches())
+            final List<Listed> objects = page.contents().stream()
+                    .filter(object -> object.key() != null && object.key().startsWith(directory))
+                    .map(this::listed)
+                    .filter(object -> object.key().compareTo(afterKey) > 0
+                            && KEY.matcher(object.key()).matches())
                     .toList();
-            if (!keys.equals(keys.stream().sorted().toList())) {
+            if (!objects.equals(
+                    objects.stream().sorted(Comparator.comparing(Listed::key)).toList())) {
                 throw unsupported("a listing is not in ascending order", prefix);
             }
-            if (!keys.isEmpty() || !isTruncated) {
-                return keys.subList(0, Math.min(keys.size(), keysMax));
+            if (!objects.isEmpty() || !isTruncated) {
+                return objects.subList(0, Math.min(objects.size(), keysMax));
             }
             request.continuationToken(required(page.nextContinuationToken(), "NextContinuationToken", prefix))
                     .maxKeys(PAGE_KEYS_MAX);
         }
         throw unsupported("a listing has no key in " + PAGES_MAX + " pages", prefix);
+    }
+
+    /** Glacier Instant Retrieval has a class of its own, and can be read. A restored object keeps its class. */
+    private Listed listed(S3Object object) {
+        return new Listed(
+                object.key().substring(location.prefix().length()),
+                Objects.requireNonNullElse(object.size(), -1L),
+                object.storageClass() == ObjectStorageClass.GLACIER
+                        || object.storageClass() == ObjectStorageClass.DEEP_ARCHIVE);
     }
 
     @Override

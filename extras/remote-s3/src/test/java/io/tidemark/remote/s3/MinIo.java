@@ -13,6 +13,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.List;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.http.ContentStreamProvider;
@@ -25,6 +26,9 @@ import software.amazon.awssdk.services.s3.model.ObjectLockRetentionMode;
 
 /** An S3 server from the program {@code minio} on the path. Without it, a test is skipped as for {@link SeaweedFs}. */
 final class MinIo extends S3Server {
+    /** The name of the server's only key for encryption. */
+    static final String KMS_KEY = "test-key";
+
     private static MinIo shared;
 
     private TestIdentity identity;
@@ -72,6 +76,7 @@ final class MinIo extends S3Server {
                 "MINIO_UPDATE=off",
                 "MINIO_BROWSER=off",
                 "MINIO_CALLHOME_ENABLE=off",
+                "MINIO_KMS_SECRET_KEY=" + KMS_KEY + ":" + Base64.getEncoder().encodeToString(new byte[32]),
                 program.toString(),
                 "server",
                 "--address=127.0.0.1:" + port(),

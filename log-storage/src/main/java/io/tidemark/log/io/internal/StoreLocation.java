@@ -18,8 +18,9 @@ public final class StoreLocation {
     /** One letter is a drive on Windows. */
     private static final Pattern SCHEME = Pattern.compile("[A-Za-z][A-Za-z0-9+.-]+:");
 
-    private static final Pattern SECRET =
-            Pattern.compile("(?i)[?&;][^=&]*(secret|password|token|signature|key|x-amz-credential)[^=&]*=");
+    /** The id of a KMS key is only a name. */
+    private static final Pattern SECRET = Pattern.compile(
+            "(?i)[?&;](?!sseKmsKeyId=)[^=&]*(secret|password|token|signature|key|x-amz-credential)[^=&]*=");
 
     private StoreLocation() {}
 
