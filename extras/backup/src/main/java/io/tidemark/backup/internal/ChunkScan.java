@@ -69,7 +69,7 @@ final class ChunkScan implements JournalReader.Handler {
 
     @Override
     public void onDamage(DamagedObjectException damage) {
-        lastProblem = JournalReader.problemOf(damage);
+        lastProblem = StoreErrors.problemOf(damage);
         if (problems.size() < PROBLEMS_MAX && !problems.contains(lastProblem)) {
             problems.add(lastProblem);
         }

@@ -1,32 +1,31 @@
 package io.tidemark.backup.internal;
 
-import io.tidemark.backup.BackupException;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
-import io.tidemark.log.OnCorruption;
-import io.tidemark.log.RemoteLog;
 import io.tidemark.log.RemoteStatus;
 import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.RemoteSummary;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.WriterFencedException;
-import io.tidemark.log.archive.upload.Audit;
-import io.tidemark.log.archive.upload.RestoreCheck;
+import io.tidemark.log.archive.upload.Entry;
+import io.tidemark.log.archive.upload.Manifest;
+import io.tidemark.log.archive.upload.RebuiltManifest;
 import io.tidemark.log.format.BatchDescriptor;
-import io.tidemark.log.io.ObjectStore;
-import io.tidemark.log.io.internal.StoreLocation;
+import io.tidemark.log.io.internal.Advised;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.memory.NativeMemory;
 import java.io.IOException;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.agrona.DirectBuffer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,41 +51,48 @@ final class Journal implements AutoCloseable {
     private static final long WINDOW_BYTES_MAX = 64 << 20;
     private static final long QUICK_UPLOAD_NS = TimeUnit.SECONDS.toNanos(2);
     private static final Duration WAIT_MAX = Duration.ofSeconds(30);
+    private static final Duration GRACE_MAX = Duration.ofDays(1);
+    private static final int GRACE_PERIODS_PER_KEEP = 4;
 
-    private final String location;
+    private final JournalStore objects;
     private final WorkDirectory directory;
     private final Log log;
     private final NativeMemory memory = NativeMemory.allocate(BUILDER_BYTES);
     private final BatchBuilder builder = new BatchBuilder(memory.bytes());
+    private final DamageWatch damage;
     private final Duration failureWait;
     private volatile boolean isClosing;
-    private boolean hasUnlocatedDamage;
     private long waitingBytes;
     private long windowBytes = WINDOW_BYTES_MIN;
 
-    private Journal(String location, WorkDirectory directory, Log log, boolean isDamaged, WriterSettings settings) {
-        this.location = location;
+    private Journal(
+            JournalStore objects, WorkDirectory directory, Log log, boolean isDamaged, WriterSettings settings) {
+        this.objects = objects;
         this.directory = directory;
         this.log = log;
-        this.hasUnlocatedDamage = isDamaged;
+        this.damage = new DamageWatch(objects.retrying(), isDamaged);
         this.failureWait = settings.interval().compareTo(WAIT_MAX) < 0 ? settings.interval() : WAIT_MAX;
     }
 
     /** Takes the journal over, or creates it. */
     static Journal open(BackupStore store, String clusterId, WriterSettings settings) {
-        final String location = store.journalOf(clusterId);
-        final WorkDirectory directory = new WorkDirectory(settings.workDirectory());
+        final JournalStore objects = JournalStore.open(store.journalOf(clusterId));
+        WorkDirectory directory = null;
         Log log = null;
-        try (RemoteLog archive = RemoteLog.open(location).onCorruption(OnCorruption.SALVAGE)) {
-            final boolean isDamaged = store.hasJournal(clusterId)
-                    && archive.restore(directory.logDirectory()).lostOffsets() > 0;
-            log = Log.openShared(directory.logDirectory(), configOf(location), storeConfig());
-            final Journal journal = new Journal(location, directory, log, isDamaged, settings);
-            log.onRemoteMessage(journal::onMessage);
+        try {
+            directory = new WorkDirectory(settings.workDirectory());
+            final RemoteSummary restored = Takeover.run(objects, directory.logDirectory(), settings.nowMs());
+            final Duration keep =
+                    settings.keep() == null && restored != null ? storedKeep(store, clusterId) : settings.keep();
+            log = Log.openShared(directory.logDirectory(), configOf(objects, keep), storeConfig());
+            final boolean isDamaged = restored != null && restored.lostOffsets() > 0;
+            final Journal journal = new Journal(objects, directory, log, isDamaged, settings);
+            log.onRemoteMessage((Advised.Listener) journal::onProblem);
             journal.setNumber(LEASE, settings.leaseMs());
             return journal;
         } catch (RuntimeException | Error e) {
-            try (directory) {
+            try (objects;
+                    WorkDirectory unused = directory) {
                 if (log != null) {
                     log.close();
                 }
@@ -95,15 +101,55 @@ final class Journal implements AutoCloseable {
         }
     }
 
-    private static LogConfig configOf(String location) {
+    private static @Nullable Duration storedKeep(BackupStore store, String clusterId) {
+        try (JournalReader reader = new JournalReader(store, clusterId)) {
+            final Point last = reader.last(true);
+            return last == null ? null : Duration.ofMillis(last.keepMs());
+        }
+    }
+
+    /**
+     * Returns how long replaced and expired objects stay. A copy of the location takes the manifest first, and the
+     * objects that it names up to hours later. With a short {@code keep}, a whole day would multiply the size of the
+     * store, and the time for which deleted records stay in it.
+     */
+    private static Duration gracePeriodOf(@Nullable Duration keep) {
+        final Duration share = keep == null ? GRACE_MAX : Duration.ofMillis(keep.toMillis() / GRACE_PERIODS_PER_KEEP);
+        return share.compareTo(GRACE_MAX) < 0 ? share : GRACE_MAX;
+    }
+
+    /**
+     * If the manifest is missing or corrupt, lets a rebuilt one stand in for it, and returns the problem. That one has
+     * no lease, because the writer whose lease was saved may be the one that has to take over.
+     */
+    static @Nullable String substituteUnreadableManifest(JournalStore objects) throws IOException {
+        final RebuiltManifest rebuilt = RebuiltManifest.of(objects.retrying());
+        if (rebuilt == null) {
+            return null;
+        }
+        final Map<String, Long> positions = new TreeMap<>(rebuilt.manifest().positions());
+        positions.keySet().removeIf(name -> name.startsWith(LEASE));
+        if (firstPointMs(positions, 0) == 0) {
+            rebuilt.manifest().contents().entries().stream()
+                    .mapToLong(Entry::maxTimestamp)
+                    .filter(timeMs -> timeMs > 0)
+                    .min()
+                    .ifPresent(timeMs -> positions.put(FIRST_POINT + timeMs, 0L));
+        }
+        objects.substitute(rebuilt.version(), rebuilt.manifest().withPositions(positions));
+        return "the manifest of the backup is " + (rebuilt.version() == null ? "missing" : "corrupt") + ": location="
+                + objects.location() + ", key=" + Manifest.KEY;
+    }
+
+    private static LogConfig configOf(JournalStore objects, @Nullable Duration keep) {
         return LogConfig.builder()
-                .remote(location)
+                .remote(objects)
                 .cleanupPolicy(CleanupPolicy.NONE)
                 .segmentBytes(SEGMENT_BYTES)
                 .batchBytesMax(BATCH_BYTES_MAX)
                 .localRetentionBytes(0)
                 .remoteCacheBytes(BATCH_BYTES_MAX)
-                .remoteGracePeriod(Duration.ZERO)
+                .remoteGracePeriod(gracePeriodOf(keep))
                 .build();
     }
 
@@ -114,19 +160,26 @@ final class Journal implements AutoCloseable {
                 .build();
     }
 
-    /** The writer reports outages and fences itself, because the log's advice is not for a backup. */
-    private void onMessage(Level level, String message) {
+    /** The writer reports outages, fences and lost objects itself. */
+    private void onProblem(Level level, String problem, @Nullable Throwable error) {
         if (level == Level.WARNING && !isClosing && log.remoteStatus().state() == RemoteStatus.State.ACTIVE) {
-            LOG.warn("the backup's store has a problem: {}", message.split(";", 2)[0]);
+            LOG.warn(
+                    "the backup's store has a problem: {}",
+                    error == null ? problem : StoreErrors.describe(objects.location(), error));
         } else {
-            LOG.debug("the backup's log reports: {}", message);
+            LOG.debug("the backup's log reports: {}", problem);
         }
     }
 
     /** Returns whether a writer has the journal, and has changed it recently. */
     static boolean isLeased(RemoteSummary summary, long nowMs) {
         // With a clock that is far off, taking over is better than waiting for ever.
-        return Math.abs(nowMs - summary.updated().toEpochMilli()) < number(summary.positions(), LEASE, 0);
+        return Math.abs(nowMs - summary.updated().toEpochMilli()) < leaseMs(summary);
+    }
+
+    /** Returns the length of the lease that the manifest has, or 0. */
+    static long leaseMs(RemoteSummary summary) {
+        return number(summary.positions(), LEASE, 0);
     }
 
     static long firstPointMs(Map<String, Long> positions, long otherwise) {
@@ -200,6 +253,7 @@ final class Journal implements AutoCloseable {
      * Waits until the store has everything, however slow it is.
      *
      * @throws RemoteStoreException if its requests fail; the log keeps trying
+     * @throws CorruptLogException if the manifest is corrupt, which only a new takeover mends
      */
     void upload() throws InterruptedException {
         while (true) {
@@ -210,7 +264,8 @@ final class Journal implements AutoCloseable {
             } catch (RemoteStoreException e) {
                 final RemoteStatus status = log.remoteStatus();
                 if (e instanceof WriterFencedException || status.state() == RemoteStatus.State.RETRYING) {
-                    throw status.error() instanceof RemoteStoreException cause ? cause : e;
+                    final StorageException cause = status.error();
+                    throw cause instanceof RemoteStoreException || cause instanceof CorruptLogException ? cause : e;
                 }
             }
         }
@@ -226,21 +281,12 @@ final class Journal implements AutoCloseable {
         log.deleteRecordsBefore(offset);
     }
 
-    /** Returns the offset below which objects are known to be missing or corrupt, or 0. */
+    /** Returns the offset below which objects are known to be lost, or 0. Is called once a round. */
     long damagedBelow() {
-        if (!hasUnlocatedDamage && !(log.remoteStatus().error() instanceof CorruptLogException)) {
-            return 0;
-        }
-        try (ObjectStore store = StoreLocation.open(location)) {
-            final long end = hasUnlocatedDamage
-                    ? RestoreCheck.run(store, Audit.currentManifest(store), bytes -> {})
-                            .lost()
-                            .end()
-                    : Audit.readLost(store).end();
-            hasUnlocatedDamage = false;
-            return end;
+        try {
+            return damage.damagedBelow(log.remoteStatus().error() instanceof CorruptLogException);
         } catch (IOException e) {
-            throw new BackupException("the backup cannot be read: location=" + location + ", cause=" + e, e);
+            throw StoreErrors.failed("read", objects.location(), e);
         }
     }
 
@@ -248,12 +294,13 @@ final class Journal implements AutoCloseable {
     @Override
     public void close() {
         isClosing = true;
-        try (directory;
+        try (objects;
+                directory;
                 memory;
                 log) {
             deleteNumbers(LEASE, "");
         } catch (StorageException e) {
-            LOG.debug("the backup's log has failed during its close: location={}", location, e);
+            LOG.debug("the backup's log has failed during its close: location={}", objects.location(), e);
         }
     }
 }

@@ -8,10 +8,13 @@ import io.tidemark.log.RecordCursor;
 import io.tidemark.log.RemoteLog;
 import io.tidemark.log.RemoteSummary;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.archive.upload.Availability;
 import io.tidemark.log.archive.upload.DamagedObjectException;
+import io.tidemark.log.archive.upload.MissingManifest;
+import io.tidemark.log.io.ObjectStoreException;
 import java.io.IOException;
+import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads what the writers have uploaded of one cluster's journal by the time of the open. Fences no writer. */
@@ -25,52 +28,91 @@ final class JournalReader implements AutoCloseable {
         void onDamage(DamagedObjectException damage);
     }
 
+    private static final int PROBLEMS_MAX = 20;
+
     private final String clusterId;
     private final String location;
+    private final JournalStore objects;
     private final RemoteLog archive;
     private final RemoteSummary summary;
+    private @Nullable String manifestProblem;
 
     JournalReader(BackupStore store, String clusterId) {
         this.clusterId = clusterId;
         this.location = store.journalOf(clusterId);
-        this.archive = RemoteLog.open(location);
+        this.objects = JournalStore.open(location);
+        this.archive = RemoteLog.open(objects);
         try {
-            summary = translated(archive::describe);
+            summary = translated(this::describeArchive);
         } catch (RuntimeException | Error e) {
-            archive.close();
+            close();
             throw e;
         }
+    }
+
+    private RemoteSummary describeArchive() throws IOException {
+        try {
+            return archive.describe();
+        } catch (StorageException e) {
+            if (!(e instanceof MissingManifest.Failure)) {
+                throw e;
+            }
+        }
+        manifestProblem = Journal.substituteUnreadableManifest(objects);
+        return archive.describe();
     }
 
     RemoteSummary summary() {
         return summary;
     }
 
-    /** Returns the problem that an error of the archive states, without the advice and the offsets of its log. */
-    static String problemOf(Throwable failure) {
-        return String.valueOf(failure.getMessage())
-                .split(";|, fromOffset=", 2)[0]
-                .replace("the archive", "the backup");
+    /**
+     * Returns null, unless the manifest is missing or corrupt. This reader then has the points that it has found among
+     * the objects, and cannot know whether there were later ones. A caller must tell the user so.
+     */
+    @Nullable
+    String manifestProblem() {
+        return manifestProblem;
     }
 
-    private <T> T translated(Supplier<T> read) {
+    /**
+     * Returns a problem for each of the last 20 objects of a range that are missing, truncated, or in a storage class
+     * that cannot be read. It lists the objects, and downloads no record. {@code toOffset} is exclusive.
+     */
+    List<String> unavailable(long fromOffset, long toOffset) {
+        return translated(() -> Availability.check(objects.retrying(), fromOffset, toOffset, PROBLEMS_MAX))
+                .damage()
+                .stream()
+                .map(damage -> StoreErrors.problemOf(withRefusal(damage)))
+                .toList();
+    }
+
+    /** Adds the store's error if the object only appears to be missing. */
+    private DamagedObjectException withRefusal(DamagedObjectException damage) {
+        final ObjectStoreException refusal = objects.refusalOf(damage.entry().key());
+        if (refusal != null && damage.getCause() == null) {
+            damage.initCause(refusal);
+        }
+        return damage;
+    }
+
+    private interface Read<T> {
+        T run() throws IOException;
+    }
+
+    private <T> T translated(Read<T> read) {
         try {
-            return read.get();
+            return read.run();
         } catch (OffsetOutOfRangeException e) {
             throw expired(e);
         } catch (DamagedObjectException e) {
             throw new BackupException(
-                    "a restore point cannot be read, because " + problemOf(e) + "; put the object back, or restore an"
-                            + " earlier point with --accept-loss. A running writer replaces the last point",
+                    "a restore point cannot be read, because " + StoreErrors.problemOf(withRefusal(e))
+                            + "; put the object back, or restore an earlier point with --accept-loss. A running writer"
+                            + " replaces the last point",
                     e);
-        } catch (CorruptLogException e) {
-            throw new BackupException(
-                    "the backup is corrupt: " + problemOf(e) + "; put the object back, or delete everything below "
-                            + location + ", so that the writer starts a new backup",
-                    e);
-        } catch (StorageException e) {
-            throw new BackupException(
-                    "the backup cannot be read: " + problemOf(e) + "; check that the store is reachable", e);
+        } catch (StorageException | IOException e) {
+            throw StoreErrors.failed("read", location, e);
         }
     }
 
@@ -100,7 +142,7 @@ final class JournalReader implements AutoCloseable {
             });
             return toOffset;
         } catch (DamagedObjectException e) {
-            handler.onDamage(e);
+            handler.onDamage(withRefusal(e));
             return Math.max(fromOffset + 1, e.nextOffset());
         }
     }
@@ -128,16 +170,28 @@ final class JournalReader implements AutoCloseable {
 
     /** Returns the point with an offset. */
     Point at(long offset) {
-        final Point point = before(offset + 1, false);
+        final Point point = search(offset + 1, false);
         if (point == null || point.offset() != offset) {
             throw expired(null);
         }
         return point;
     }
 
-    /** Returns the last point below an offset. Each key names the point before it, so this takes at most two reads. */
+    /** Returns the last point below an offset. Without the manifest, a search from the end needs {@code skipsDamage}. */
     @Nullable
     Point before(long endOffset, boolean skipsDamage) {
+        if (manifestProblem != null && !skipsDamage && endOffset >= summary.endOffset()) {
+            throw new BackupException(
+                    "the latest restore points may be lost, because " + manifestProblem
+                            + "; restore the last point that remains with --accept-loss, or put the object back. The"
+                            + " next run of the backup writes it again",
+                    new CorruptLogException(manifestProblem));
+        }
+        return search(endOffset, skipsDamage);
+    }
+
+    /** Each key names the point before it, so this takes at most two reads. */
+    private @Nullable Point search(long endOffset, boolean skipsDamage) {
         final PointSearch search = new PointSearch(endOffset, skipsDamage);
         while (search.found == null && search.end > summary.startOffset()) {
             search.end--;
@@ -188,6 +242,8 @@ final class JournalReader implements AutoCloseable {
 
     @Override
     public void close() {
-        archive.close();
+        try (objects) {
+            archive.close();
+        }
     }
 }

@@ -41,10 +41,10 @@ class ExpiryTest extends OneBroker {
                 }
                 store.advanceClock(STEP);
             }
-            await("the deletion of old copies", () -> Store.sizeOf(store.directory) < 3_500_000);
         }
 
         final BackupDescription last = store.describe();
+        assertTrue(last.sizeBytes() < 3_500_000);
         assertEquals(points.get(6).lastPoint(), last.firstPoint());
         assertEquals(1, points.get(2).deleted().size());
         assertEquals(List.of(), last.deleted());

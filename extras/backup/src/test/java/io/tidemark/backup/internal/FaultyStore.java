@@ -3,6 +3,7 @@ package io.tidemark.backup.internal;
 import io.tidemark.log.io.DirectoryObjectStore;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.io.ObjectStoreException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -10,11 +11,13 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
-/** The locations {@code faulty:///DIRECTORY}, whose uploads a test can make hang or fail. */
+/** The locations {@code faulty:///DIRECTORY}, whose requests a test can make hang or fail. */
 public final class FaultyStore implements ObjectStore {
     private static final Map<Path, Faults> FAULTS = new ConcurrentHashMap<>();
 
@@ -24,6 +27,21 @@ public final class FaultyStore implements ObjectStore {
         private final Path root;
         private volatile CountDownLatch hang = new CountDownLatch(0);
         private volatile boolean isFull;
+
+        /** The keys that are listed in a cold storage class, and those of them that were restored. */
+        final Set<String> cold = ConcurrentHashMap.newKeySet();
+
+        final Set<String> restored = ConcurrentHashMap.newKeySet();
+        final AtomicLong bytesRead = new AtomicLong();
+
+        /** Fails every request for an object of a journal, unless it is null. */
+        volatile IOException failure;
+
+        /** Every write fails if it would take the directory above this size. */
+        volatile long quotaBytes = Long.MAX_VALUE;
+
+        /** Runs before each listing with details. */
+        volatile Runnable beforeListing = () -> {};
 
         Faults(Path root) {
             this.root = root;
@@ -98,27 +116,55 @@ public final class FaultyStore implements ObjectStore {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
         }
+        check(key, length);
         directory.put(key, length, content);
     }
 
     @Override
     public String replace(String key, String version, byte[] bytes) throws IOException {
+        check(key, bytes.length);
         return directory.replace(key, version, bytes);
     }
 
     @Override
     public Versioned get(String key, int bytesMax) throws IOException {
+        check(key, 0);
         return directory.get(key, bytesMax);
     }
 
     @Override
     public InputStream read(String key, long position, long length) throws IOException {
+        check(key, 0);
+        faults.bytesRead.addAndGet(length);
         return directory.read(key, position, length);
     }
 
     @Override
     public List<String> list(String prefix, String afterKey, int keysMax) throws IOException {
         return directory.list(prefix, afterKey, keysMax);
+    }
+
+    @Override
+    public List<Listed> listDetails(String prefix, String afterKey, int keysMax) throws IOException {
+        faults.beforeListing.run();
+        return directory.listDetails(prefix, afterKey, keysMax).stream()
+                .map(object -> new Listed(object.key(), object.sizeBytes(), faults.cold.contains(object.key())))
+                .toList();
+    }
+
+    private void check(String key, long writtenBytes) throws IOException {
+        final IOException failure = faults.failure;
+        if (failure != null && !key.contains("clusters/")) {
+            throw failure;
+        }
+        if (writtenBytes == 0 && faults.cold.contains(key) && !faults.restored.contains(key)) {
+            throw ObjectStoreException.ofColdObject("the object is in Glacier: key=" + key + "; thaw it");
+        }
+        if (writtenBytes > 0
+                && faults.quotaBytes < Long.MAX_VALUE
+                && Store.sizeOf(faults.root) + writtenBytes > faults.quotaBytes) {
+            throw new NoSpaceException("the quota is used up; raise it");
+        }
     }
 
     @Override
