@@ -3,6 +3,7 @@ package io.tidemark.coordination.local;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Entry;
+import io.tidemark.coordination.internal.StoreInUseException;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -71,7 +72,7 @@ final class Journal implements AutoCloseable {
 
     private void begin() throws IOException {
         if (!directory.tryLock()) {
-            throw new CoordinationException("the directory of a local: store is in use: directory=" + directory.path()
+            throw new StoreInUseException("the directory of a local: store is in use: directory=" + directory.path()
                     + "; only one process may have it open: stop the other one, choose another directory, "
                     + "or use a coordination server");
         }

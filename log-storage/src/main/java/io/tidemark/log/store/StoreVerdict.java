@@ -15,6 +15,7 @@ import io.tidemark.log.integrity.Findings;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
+import io.tidemark.log.io.internal.Advised;
 import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.LogOrigin;
@@ -29,7 +30,6 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,20 +66,26 @@ public final class StoreVerdict {
         }
     }
 
+    /** Receives each file or log that an open would reject or find incomplete. */
+    @FunctionalInterface
+    public interface Rejections {
+        /** {@code advice} is empty if the problem is an error with its own, and null if it is that for lost records. */
+        void accept(Path file, String problem, @Nullable String advice);
+    }
+
     private final FileSystem fileSystem = new DryRunFileSystem(WindowsFileSystem.adapt(new SystemFileSystem()));
-    private final BiConsumer<Path, String> rejections;
+    private final Rejections rejections;
 
     /** Null if the data directory does not open. */
     private final @Nullable StoreMetadata store;
 
-    /** {@code rejections} receives each file or log that an open would reject or find incomplete, and the reason. */
-    public StoreVerdict(Path directory, BiConsumer<Path, String> rejections) {
+    public StoreVerdict(Path directory, Rejections rejections) {
         this.rejections = rejections;
         final StoreFiles files = new StoreFiles(fileSystem, directory);
         final StorageIdentity identity = attempt(LogFile.META.in(directory), files::openIdentity);
         if (identity != null
                 && identity.clusterId().isPresent() != identity.nodeId().isPresent()) {
-            rejections.accept(LogFile.META.in(directory), "cluster.id and node.id must be set together; restore it");
+            rejections.accept(LogFile.META.in(directory), "cluster.id and node.id must be set together", "restore it");
         }
         final boolean isReadable =
                 identity != null && attempt(LogFile.STORE_STATE.in(directory), files::readState) != null;
@@ -109,7 +115,8 @@ public final class StoreVerdict {
                 rejections.accept(
                         path,
                         "a log directory is missing: recoveryPoint="
-                                + store.offsets().recoveryPoint(partition));
+                                + store.offsets().recoveryPoint(partition),
+                        null);
             }
         }
     }
@@ -154,7 +161,7 @@ public final class StoreVerdict {
         });
         final boolean isStartKnown = evidence.isLiveCopy() || (evidence.logStart() > 0 && !evidence.isStartRecorded());
         if (isStartKnown && Math.min(log.firstBase(), evidence.flushedOffset()) > evidence.logStart()) {
-            rejections.accept(path, "the first segments are missing: logStartOffset=" + evidence.logStart());
+            rejections.accept(path, "the first segments are missing: logStartOffset=" + evidence.logStart(), null);
         }
         if (log instanceof ClosedStandaloneLog standalone) {
             attempt(metadata.directories().positionsOf(partition).path(), standalone.positions()::read);
@@ -165,9 +172,9 @@ public final class StoreVerdict {
         if (recordedStart > Math.max(evidence.logStart(), log.firstBase())) {
             rejections.accept(
                     path,
-                    "the log start is lost, so deleted records are visible again: logStartOffset="
-                            + evidence.logStart() + ", before=" + recordedStart + "; restore "
-                            + LogFile.LOG_STARTS.text() + ", or delete the records again");
+                    "the log start is lost, so deleted records are visible again: logStartOffset=" + evidence.logStart()
+                            + ", before=" + recordedStart,
+                    "restore " + LogFile.LOG_STARTS.text() + ", or delete the records again");
         }
 
         return new LogState(
@@ -197,8 +204,8 @@ public final class StoreVerdict {
                 : SettingsFile.takeGeneration(settings) < generation && !origin.isLive()) {
             rejections.accept(
                     LogFile.SETTINGS.in(path),
-                    "the stored settings are corrupt, missing or an older copy; restore the file, or open the log once"
-                            + " with its cleanup policy and retention");
+                    "the stored settings are corrupt, missing or an older copy",
+                    "restore the file, or open the log once" + " with its cleanup policy and retention");
         }
     }
 
@@ -207,10 +214,13 @@ public final class StoreVerdict {
         try {
             return step.run();
         } catch (final AccessDeniedException e) {
-            rejections.accept(file, Denials.adviceFor(e));
+            rejections.accept(file, Denials.adviceFor(e), "");
             return null;
-        } catch (final IOException | StorageException e) {
-            rejections.accept(file, e instanceof StorageException ? String.valueOf(e.getMessage()) : e.toString());
+        } catch (final IOException e) {
+            rejections.accept(file, e.toString(), null);
+            return null;
+        } catch (final StorageException e) {
+            rejections.accept(file, Advised.problemOf(e), e instanceof Advised ? null : "");
             return null;
         }
     }

@@ -1,7 +1,7 @@
 package io.tidemark.tools.metadata;
 
-import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.internal.StoreInUseException;
 import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.coordination.spi.LocalUri;
 import io.tidemark.migration.MetadataMigration;
@@ -67,11 +67,8 @@ final class MoveCommand extends Subcommand implements Runnable {
         try {
             from.open().close();
             return false;
-        } catch (CoordinationException failed) {
-            if (String.valueOf(failed.getMessage()).contains("is in use")) {
-                return true;
-            }
-            throw failed;
+        } catch (StoreInUseException inUse) {
+            return true;
         }
     }
 

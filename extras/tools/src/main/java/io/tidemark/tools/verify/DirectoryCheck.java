@@ -103,10 +103,8 @@ public final class DirectoryCheck {
 
     private StoreVerdict verdictOf(Path directory) throws IOException {
         requireUnused(LogFile.LOCK.in(directory));
-        return new StoreVerdict(directory, (file, reason) -> {
-            String[] parts = reason.replace("; nothing was truncated", "").split("; ", 2);
-            report(file, parts[0], parts.length > 1 ? parts[1] : Finding.LOST);
-        });
+        return new StoreVerdict(
+                directory, (file, problem, advice) -> report(file, problem, advice == null ? Finding.LOST : advice));
     }
 
     private static void requireUnused(Path file) throws IOException {

@@ -7,7 +7,7 @@ import java.nio.file.Path;
  *
  * @param position the byte position, or 0 if the problem concerns the whole file
  * @param what the description, with {@code name=value} details
- * @param advice the remedy
+ * @param advice the remedy, or empty if {@code what} is an error's message, which has its own
  * @param isNote whether the log opens all the same, with its flushed records, positions, settings and start
  */
 public record Finding(Path file, long position, String what, String advice, boolean isNote) {
@@ -33,6 +33,7 @@ public record Finding(Path file, long position, String what, String advice, bool
     }
 
     public String toLine() {
-        return (isNote ? "note: " : "") + "file=" + file + " position=" + position + ": " + what + "; " + advice;
+        return (isNote ? "note: " : "") + "file=" + file + " position=" + position + ": " + what
+                + (advice.isEmpty() ? "" : "; " + advice);
     }
 }
