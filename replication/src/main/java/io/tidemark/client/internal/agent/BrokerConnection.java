@@ -361,6 +361,9 @@ public final class BrokerConnection implements ConnectionHandler {
     }
 
     private void lost(String reason) {
+        if (state == State.READY) {
+            cluster.onConnectionLost();
+        }
         connection = null;
         state = State.IDLE;
         waiting.endSilence();

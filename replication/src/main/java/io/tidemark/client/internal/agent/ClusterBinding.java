@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The cluster id that a client is bound to, and the addresses at which it found another cluster. Owned by the client's
- * thread; {@link #warning()} and the methods about the pool are for any thread.
+ * thread; {@link #warning()}, the methods about the pool and those that say so are for any thread.
  */
 public final class ClusterBinding {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterBinding.class);
@@ -22,6 +22,8 @@ public final class ClusterBinding {
     private volatile BooleanSupplier brokerWaitsForPool = () -> false;
     private volatile String warning = "";
     private volatile Principal principal = Principal.ANONYMOUS;
+    private volatile boolean hasAuthorizer;
+    private volatile long lostConnections;
 
     /** The cluster id; empty until the client is bound. */
     public String clusterId() {
@@ -37,7 +39,23 @@ public final class ClusterBinding {
     void onPrincipal(String name) {
         if (!name.isEmpty()) {
             principal = new Principal(name);
+            hasAuthorizer = true;
         }
+    }
+
+    /** Returns whether a broker has said that it checks rights. Thread-safe. */
+    public boolean hasAuthorizer() {
+        return hasAuthorizer;
+    }
+
+    /** Counts the established connections that have ended, as they do when a broker restarts. Thread-safe. */
+    public long lostConnections() {
+        return lostConnections;
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the client's thread writes it.
+    void onConnectionLost() {
+        lostConnections++;
     }
 
     /** Binds the client, unless it is bound already. */
