@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.agrona.MutableDirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,7 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
     private int length;
     private long toOffset;
     private int leaderEpoch;
+    private @Nullable LastBatch lastBatch;
     private @Nullable TidemarkException failure;
 
     Copier(Client client, Journal journal, long lastPoint, CopyProgress progress) {
@@ -76,8 +78,8 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
         return overtaken;
     }
 
-    /** Copies until all tasks are done or have failed, or until a {@link System#nanoTime}. */
-    void copy(List<Task> tasks, long deadlineNs) throws InterruptedException {
+    /** Copies until all tasks are done or have failed, until a {@link System#nanoTime}, or until it must end. */
+    void copy(List<Task> tasks, long deadlineNs, BooleanSupplier mustEnd) throws InterruptedException {
         final Map<TopicPartition, BatchReader.Position> positions = new HashMap<>();
         long offsets = 0;
         for (Task each : tasks) {
@@ -92,7 +94,7 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
             reader.assign(positions);
         }
         long repliedNs = System.nanoTime();
-        while (!open.isEmpty() && System.nanoTime() - deadlineNs < 0) {
+        while (!open.isEmpty() && System.nanoTime() - deadlineNs < 0 && !mustEnd.getAsBoolean()) {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
@@ -122,6 +124,7 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
         if (task == null) {
             task = Objects.requireNonNull(open.get(name));
             length = 0;
+            lastBatch = null;
             toOffset = task.copy.endOffset();
             leaderEpoch = task.copy.leaderEpoch();
         }
@@ -152,6 +155,8 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
         }
         toOffset = batch.nextOffset();
         leaderEpoch = batch.leaderEpoch();
+        final LastBatch identity = LastBatch.of(batch);
+        lastBatch = identity == null ? lastBatch : identity;
     }
 
     @Override
@@ -168,6 +173,9 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
                     current.partition.topicId(), current.partition.name().partition(), copy.id(), fromOffset, toOffset);
             journal.appendChunk(lastPoint, chunk, Buffers.wrap(buffer, 0, length));
             copy.onChunk(toOffset, leaderEpoch, length);
+            if (lastBatch != null) {
+                copy.onLastBatch(lastBatch, reader.context().agent().cluster().lostConnections());
+            }
             progress.onChunk(toOffset - fromOffset, length);
         }
         if (copy.endOffset() >= current.toOffset) {

@@ -4,17 +4,21 @@ import io.tidemark.wire.GroupOffset;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** One series of chunks in the journal, which cover a partition's offsets from its start to its end. */
 final class Copy {
     private final long id;
-    private final long beganMs;
+    private long beganMs;
     private long startOffset;
     private long endOffset;
     private int leaderEpoch = -1;
     private long safeBelow = GroupOffset.UNCHECKED;
     private long sizeBytes;
     private boolean isBroken;
+    private @Nullable LastBatch lastBatch;
+    /** The client's count of lost connections when the log was last known to continue this copy. Not stored. */
+    private long checkedAt = -1;
 
     Copy(long id, long beganMs) {
         this.id = id;
@@ -28,6 +32,11 @@ final class Copy {
 
     long beganMs() {
         return beganMs;
+    }
+
+    /** A begin in the future would postpone the next copy, and with it the expiry of this one. */
+    void beginBy(long nowMs) {
+        beganMs = Math.min(beganMs, nowMs);
     }
 
     long startOffset() {
@@ -57,6 +66,32 @@ final class Copy {
         return isBroken;
     }
 
+    /** Returns the batch that a {@link HistoryCheck} compares with the log. */
+    @Nullable
+    LastBatch lastBatch() {
+        return lastBatch;
+    }
+
+    void lastBatch(@Nullable LastBatch batch) {
+        lastBatch = batch;
+    }
+
+    boolean isCheckedAt(long lostConnections) {
+        return checkedAt == lostConnections;
+    }
+
+    void onChecked(long lostConnections) {
+        checkedAt = lostConnections;
+    }
+
+    /** Keeps the former batch if the brokers may have restarted since its check, because the next check needs it. */
+    void onLastBatch(LastBatch batch, long lostConnections) {
+        if (lastBatch == null || isCheckedAt(lostConnections)) {
+            lastBatch = batch;
+            checkedAt = lostConnections;
+        }
+    }
+
     /** Continues a copy without records as a new one, which needs nothing older from the journal. */
     void continueIn(Copy fresh) {
         fresh.startOffset = startOffset;
@@ -69,6 +104,7 @@ final class Copy {
         if (endOffset <= offset) {
             endOffset = offset;
             leaderEpoch = -1;
+            lastBatch = null;
             safeBelow = GroupOffset.UNCHECKED;
         }
     }

@@ -9,6 +9,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.text.LogText;
 import io.tidemark.wire.GroupOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,8 +18,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Takes one {@link Cut}, and updates the point's topics. The order of its requests is the rule:
@@ -38,21 +41,27 @@ final class Cuts {
     private static final int HEAP_PART = 16;
 
     private static final int GROUPS_AT_ONCE = 16;
+    private static final int GROUPS_SHOWN = 5;
 
     private final Admin admin;
     private final Leaders leaders;
     private final Point point;
     private final WriterSettings settings;
+    private final Rights rights;
     private final Supplier<Copy> newCopy;
     private final Map<TopicPartition, PartitionBackup> partitions = new HashMap<>();
     private final Map<PartitionBackup, OffsetsCall.Offsets> bounds = new HashMap<>();
     private final Set<TopicPartition> belowMinIsr = new HashSet<>();
+    private final List<TopicPartition> unlisted = new ArrayList<>();
+    private final Set<String> deniedGroups = new TreeSet<>();
+    private Map<TopicBackup, String> hidden = Map.of();
 
-    Cuts(Admin admin, Leaders leaders, Point point, WriterSettings settings, Supplier<Copy> newCopy) {
+    Cuts(Admin admin, Leaders leaders, Point point, WriterSettings settings, Rights rights, Supplier<Copy> newCopy) {
         this.admin = admin;
         this.leaders = leaders;
         this.point = point;
         this.settings = settings;
+        this.rights = rights;
         this.newCopy = newCopy;
     }
 
@@ -65,12 +74,20 @@ final class Cuts {
         String groupsProblem = "";
         try {
             commits = readCommits();
+            if (!deniedGroups.isEmpty()) {
+                groupsProblem = "the backup's principal may no longer describe the groups "
+                        + LogText.escape(
+                                deniedGroups.stream().limit(GROUPS_SHOWN).toList())
+                        + "; grant the right again, or leave them out with --exclude";
+            }
         } catch (ClientClosedException e) {
             throw e;
         } catch (TidemarkException | IllegalStateException e) {
             groupsProblem = String.valueOf(e.getMessage());
         }
         followTopics();
+        rights.warnIfPartial(leaders.context());
+        hidden.forEach((topic, reason) -> topic.partitions().forEach(partition -> partition.markBehind(reason)));
         final Map<TopicPartition, Long> offsets = leaders.ends(
                 bounds.keySet().stream().map(PartitionBackup::name).toList(), belowMinIsr, this::onFailure);
         final Map<PartitionBackup, Cut.End> ends = new HashMap<>();
@@ -87,7 +104,7 @@ final class Cuts {
                 ends.put(partition, end);
             }
         });
-        return new Cut(timeMs, ends, belowMinIsr, commits, groupsProblem);
+        return new Cut(timeMs, ends, belowMinIsr, commits, groupsProblem, unlisted);
     }
 
     /** Describes the topics, and reads the bounds of the partitions that this cut has not seen yet. */
@@ -97,12 +114,22 @@ final class Cuts {
                         settings.includes(topic.name()) && !topic.partitions().isEmpty())
                 .toList();
         final ClusterDescription cluster = admin.describeCluster();
-        point.follow(topics, newCopy).forEach(leaders::release);
-        bounds.keySet().removeIf(partition -> point.topic(partition.topicId()) == null);
+        final Set<UUID> listed = topics.stream().map(TopicDescription::topicId).collect(Collectors.toSet());
+        hidden = rights.hidden(
+                leaders.context(),
+                point.topics().stream()
+                        .filter(topic -> !listed.contains(topic.id()) && settings.includes(topic.name()))
+                        .toList());
+        point.follow(topics, hidden.keySet(), newCopy).forEach(leaders::release);
+        bounds.keySet().removeIf(partition -> !listed.contains(partition.topicId()));
         belowMinIsr.clear();
+        unlisted.clear();
         final Map<TopicPartition, Integer> epochs = new HashMap<>();
         for (TopicDescription topic : topics) {
             final TopicBackup known = Objects.requireNonNull(point.topic(topic.topicId()));
+            known.partitions().stream()
+                    .skip(topic.partitions().size())
+                    .forEach(partition -> unlisted.add(partition.name()));
             for (PartitionDescription state : topic.partitions()) {
                 final PartitionBackup partition = known.partitions().get(state.partition());
                 if (state.isBelowMinIsr() && !cluster.isOffline(state)) {
@@ -140,17 +167,29 @@ final class Cuts {
     private Map<UUID, List<TopicBackup.Commit>> readCommits() {
         final Map<UUID, List<TopicBackup.Commit>> byId = new HashMap<>();
         point.topics().forEach(topic -> byId.put(topic.id(), new ArrayList<>()));
-        final List<String> all = admin.listConsumerGroups();
+        // A group that is no longer listed was deleted, unless the request for its offsets is denied.
+        final Set<String> names = new TreeSet<>(admin.listConsumerGroups());
+        point.topics().stream()
+                .flatMap(topic -> topic.commits().stream().map(TopicBackup.Commit::group))
+                .filter(group -> !names.contains(group) && settings.includes(group))
+                .forEach(names::add);
+        final List<String> all = List.copyOf(names);
         final long bytesMax = Runtime.getRuntime().maxMemory() / HEAP_PART;
         long bytes = 0;
         for (int from = 0; from < all.size(); from += GROUPS_AT_ONCE) {
             final List<String> groups = all.subList(from, Math.min(all.size(), from + GROUPS_AT_ONCE));
-            final List<List<GroupOffset>> offsets = leaders.offsetsOf(groups);
-            for (int i = 0; i < groups.size(); i++) {
-                for (GroupOffset at : offsets.get(i)) {
+            final Map<String, List<GroupOffset>> offsets = leaders.offsetsOf(groups);
+            for (String group : groups) {
+                if (!offsets.containsKey(group)) {
+                    deniedGroups.add(group);
+                }
+                for (GroupOffset at : offsets.getOrDefault(group, List.of())) {
                     final List<TopicBackup.Commit> commits = byId.get(at.topicId());
-                    if (commits != null && at.partition() >= 0 && at.offset() >= 0) {
-                        commits.add(new TopicBackup.Commit(groups.get(i), at.partition(), at.offset(), at.metadata()));
+                    if (at.partition() < 0) {
+                        // The principal may not describe the topic, which keeps its former offsets.
+                        byId.remove(at.topicId());
+                    } else if (commits != null && at.offset() >= 0) {
+                        commits.add(new TopicBackup.Commit(group, at.partition(), at.offset(), at.metadata()));
                         bytes += COMMIT_BYTES + at.metadata().length();
                     }
                 }
@@ -160,6 +199,10 @@ final class Cuts {
                         + bytesMax + "; give the backup's JVM a larger heap, or delete unused groups");
             }
         }
+        hidden.keySet().forEach(topic -> byId.remove(topic.id()));
+        byId.forEach((id, commits) -> Objects.requireNonNull(point.topic(id)).commits().stream()
+                .filter(commit -> deniedGroups.contains(commit.group()))
+                .forEach(commits::add));
         return byId;
     }
 }

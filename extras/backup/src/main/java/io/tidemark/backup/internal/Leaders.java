@@ -32,6 +32,8 @@ final class Leaders implements AutoCloseable {
     /** Each reply becomes one chunk, so this keeps the chunks below the size at which a small heap fragments. */
     private static final int FETCH_BYTES = 384 << 10;
 
+    private static final int FETCH_BYTES_MIN = 4 << 10;
+
     private final BatchReader reader;
     private final ClientAgent.Context context;
 
@@ -41,11 +43,28 @@ final class Leaders implements AutoCloseable {
     }
 
     static BatchReader openReader(Client client, IsolationLevel level) {
+        return openReader(client, level, FETCH_BYTES);
+    }
+
+    /** A leader replies with one batch even if that is above the limit. */
+    static BatchReader openReaderOfOneBatch(Client client) {
+        return openReader(client, IsolationLevel.READ_UNCOMMITTED, FETCH_BYTES_MIN);
+    }
+
+    private static BatchReader openReader(Client client, IsolationLevel level, int fetchBytes) {
         final ConsumerConfig config = ConsumerConfig.builder()
                 .isolationLevel(level)
-                .fetchMaxBytes(FETCH_BYTES)
+                .fetchMaxBytes(fetchBytes)
                 .build();
         return BatchReader.of(client.consumer(config));
+    }
+
+    ClientAgent.Context context() {
+        return context;
+    }
+
+    long lostConnections() {
+        return context.agent().cluster().lostConnections();
     }
 
     /**
@@ -151,23 +170,27 @@ final class Leaders implements AutoCloseable {
         return found;
     }
 
-    /** Returns the offsets of groups, in their order. Unlike the admin's call, it does not list all topics for each. */
-    List<List<GroupOffset>> offsetsOf(List<String> groups) {
+    /**
+     * Returns the offsets of the groups that the principal may describe. Unlike the admin's call, it does not list all
+     * topics for each.
+     */
+    Map<String, List<GroupOffset>> offsetsOf(List<String> groups) {
         final long deadlineNs = context.clock().nanoTime() + context.requestTimeoutNs();
         final List<GroupCall> calls = groups.stream()
                 .map(group ->
                         new GroupCall(new GroupRequest.FetchOffsets(group), new CoordinatorRoute(context), deadlineNs))
                 .toList();
         context.agent().execute(() -> calls.forEach(context.calls()::add));
-        return calls.stream()
-                .map(call -> {
-                    final GroupReply reply = context.agent().await(call.result());
-                    if (reply.code() != ErrorCode.NONE) {
-                        throw new TidemarkException(reply.code(), reply.code().text() + ": " + reply.message(), null);
-                    }
-                    return reply.offsets();
-                })
-                .toList();
+        final Map<String, List<GroupOffset>> offsets = new HashMap<>();
+        for (int i = 0; i < groups.size(); i++) {
+            final GroupReply reply = context.agent().await(calls.get(i).result());
+            if (reply.code() == ErrorCode.NONE) {
+                offsets.put(groups.get(i), reply.offsets());
+            } else if (reply.code() != ErrorCode.AUTHORIZATION_FAILED) {
+                throw new TidemarkException(reply.code(), reply.code().text() + ": " + reply.message(), null);
+            }
+        }
+        return offsets;
     }
 
     /** Lets the client forget a deleted topic, unless the application uses it too. */

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** What a point has of one partition. Compared by identity. */
@@ -33,6 +34,8 @@ final class PartitionBackup {
     // The times of the last cuts that this writer has reached, and had reached before this pass. Not stored.
     private long reachedMs;
     private long reachedBeforeMs;
+    /** Whether {@link #completeMs} is 0 only because a clock was wrong. Not stored. */
+    private boolean wasComplete;
 
     private String reasonBehind = "";
 
@@ -101,6 +104,25 @@ final class PartitionBackup {
         }
     }
 
+    /** Ends the next copy too. */
+    void markAllBroken(String reason) {
+        markBroken(copy, reason);
+        if (next != null) {
+            next.markBroken();
+        }
+    }
+
+    /** Replaces the times that are in the future. */
+    void correctTimes(long nowMs, LongUnaryOperator correction) {
+        wasComplete |= completeMs > 0;
+        completeMs = correction.applyAsLong(completeMs);
+        reachedMs = correction.applyAsLong(reachedMs);
+        copy.beginBy(nowMs);
+        if (next != null) {
+            next.beginBy(nowMs);
+        }
+    }
+
     /** If the read was {@linkplain Copier#overtaken overtaken}, only a cut of an earlier pass is complete. */
     void onReached(long cutMs, boolean isOvertaken) {
         completeMs = !isOvertaken ? cutMs : Math.max(completeMs, reachedBeforeMs);
@@ -119,7 +141,7 @@ final class PartitionBackup {
 
     /** Follows the log start, and notes the records that it has passed since the backup began. */
     void raiseStart(Copy of, long offset) {
-        if (of.equals(copy) && completeMs > 0 && of.endOffset() < offset) {
+        if (of.equals(copy) && (completeMs > 0 || wasComplete) && of.endOffset() < offset) {
             addGap(of.endOffset(), offset, Gap.Cause.DELETED_BEFORE_COPY);
         }
         of.raiseStart(offset);
@@ -162,6 +184,20 @@ final class PartitionBackup {
         for (Map.Entry<Long, Long> entry : omitted.entrySet()) {
             out.writeLong(entry.getKey());
             out.writeLong(entry.getValue());
+        }
+    }
+
+    void writeAddition(DataOutput out) throws IOException {
+        LastBatch.write(out, copy.lastBatch());
+        if (next != null) {
+            LastBatch.write(out, next.lastBatch());
+        }
+    }
+
+    void readAddition(DataInput in) throws IOException {
+        copy.lastBatch(LastBatch.read(in));
+        if (next != null) {
+            next.lastBatch(LastBatch.read(in));
         }
     }
 

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -38,6 +39,12 @@ final class Point {
     private static final int DELETED_MAX = 1_000;
     private static final long KEEP_DEFAULT_MS = Duration.ofDays(7).toMillis();
 
+    /** The version of the fields after the last list, which release 0.8 neither reads nor writes. */
+    private static final int ADDITION_VERSION = 1;
+
+    /** The clocks of two writers may differ by this much. */
+    private static final long SKEW_MS = Duration.ofMinutes(1).toMillis();
+
     /**
      * A topic that no longer exists, with the offset and the time of the last point that has it.
      *
@@ -45,13 +52,15 @@ final class Point {
      */
     record Deleted(String name, UUID id, long point, long timeMs, long extent) {}
 
-    private final long createdMs;
     private final Map<UUID, TopicBackup> topics = new LinkedHashMap<>();
     /** Newest first. */
     private final List<Deleted> deleted = new ArrayList<>();
     /** The ranges of the journal that a writer left without a point, as their first offset and their end. */
     private final TreeMap<Long, Long> abandoned = new TreeMap<>();
 
+    private ClockRecord clock;
+    private boolean hasAddition = true;
+    private long createdMs;
     private long offset = -1;
     private long timeMs;
     private long cutMs;
@@ -66,6 +75,7 @@ final class Point {
     /** Creates the state of a backup that has no point yet. */
     Point(long createdMs) {
         this.createdMs = createdMs;
+        this.clock = new ClockRecord(createdMs, 0);
     }
 
     static @Nullable Instant instantOrNull(long ms) {
@@ -79,6 +89,15 @@ final class Point {
 
     long timeMs() {
         return timeMs;
+    }
+
+    ClockRecord clock() {
+        return clock;
+    }
+
+    /** Returns false if this state was read from a point of release 0.8. */
+    boolean hasAddition() {
+        return hasAddition;
     }
 
     long keepMs() {
@@ -111,6 +130,14 @@ final class Point {
                 .orElse(null);
     }
 
+    @Nullable
+    PartitionBackup partition(UUID topicId, int number) {
+        final TopicBackup topic = topics.get(topicId);
+        return topic == null || number >= topic.partitions().size()
+                ? null
+                : topic.partitions().get(number);
+    }
+
     List<PartitionBackup> partitions() {
         return topics().stream().flatMap(topic -> topic.partitions().stream()).toList();
     }
@@ -140,6 +167,10 @@ final class Point {
         return completeMs == 0 ? createdMs : completeMs;
     }
 
+    boolean isBehind() {
+        return groupsMs != cutMs || partitions().stream().anyMatch(PartitionBackup::isBehind);
+    }
+
     Stream<Behind> groupsBehind() {
         return Stream.ofNullable(groupsMs == cutMs ? null : new Behind(null, instantOrNull(groupsMs), groupsReason));
     }
@@ -156,15 +187,52 @@ final class Point {
         excluded = settings.excluded().stream().map(Object::toString).toList();
     }
 
-    /** Follows created, changed and deleted topics. Returns the names that no topic has any longer. */
-    List<String> follow(List<TopicDescription> current, Supplier<Copy> newCopy) {
+    /**
+     * Reads the writer's clock. A partition that is complete up to next month would look recent for a month, so each
+     * time in the future becomes one that is known to be early enough, or else never.
+     */
+    void readClock(WriterClock source) {
+        final long untrustedMs = clock.nowMs() - clock.trustedMs();
+        clock.advance(source, keepMs);
+        final long nowMs = clock.nowMs();
+        final LongUnaryOperator correction = ms -> {
+            if (ms <= nowMs) {
+                return ms;
+            }
+            if (ms - untrustedMs <= nowMs) {
+                return Math.max(0, ms - untrustedMs);
+            }
+            return ms - nowMs <= SKEW_MS ? Math.max(0, nowMs - SKEW_MS) : 0;
+        };
+        createdMs = Math.min(createdMs, nowMs);
+        cutMs = correction.applyAsLong(cutMs);
+        groupsMs = correction.applyAsLong(groupsMs);
+        partitions().forEach(partition -> partition.correctTimes(nowMs, correction));
+    }
+
+    /** Returns the time for the next point, which gets an offset. */
+    long nextTimeMs(WriterClock source, long nextOffset) {
+        readClock(source);
+        // No two points have the same time, so that each can be chosen.
+        final long nextMs = clock.nowMs() == timeMs ? timeMs + 1 : clock.nowMs();
+        clock.beforePoint(offset, timeMs, nextOffset, nextMs, keepMs);
+        return nextMs;
+    }
+
+    /**
+     * Follows created, changed and deleted topics. Returns the names that no topic has any longer.
+     *
+     * @param hidden the topics that stay although they are not listed
+     */
+    List<String> follow(List<TopicDescription> current, Collection<TopicBackup> hidden, Supplier<Copy> newCopy) {
         final Map<UUID, TopicBackup> gone = new HashMap<>(topics);
+        hidden.forEach(topic -> gone.remove(topic.id()));
         for (TopicDescription description : current) {
             gone.remove(description.topicId());
             final TopicBackup.Config config = TopicBackup.Config.of(description);
             final TopicBackup topic = topics.computeIfAbsent(
                     description.topicId(), id -> new TopicBackup(description.name(), id, config));
-            topic.config(config);
+            topic.follow(description);
             while (topic.partitions().size() < description.partitions().size()) {
                 // A new partition had no record at the previous cut, unless the backup had only left it out.
                 final boolean wasLeftOut = formerlyExcluded.test(topic.name())
@@ -192,8 +260,9 @@ final class Point {
         groupsReason = reason;
     }
 
-    void onGroups(long ofCutMs, Map<UUID, List<TopicBackup.Commit>> commits) {
-        groupsMs = ofCutMs;
+    /** Takes the offsets of a cut. Their time counts only if the cut could read every group. */
+    void onGroups(long ofCutMs, Map<UUID, List<TopicBackup.Commit>> commits, boolean hasAll) {
+        groupsMs = hasAll ? ofCutMs : groupsMs;
         topics().forEach(topic -> topic.commits(commits.getOrDefault(topic.id(), topic.commits())));
     }
 
@@ -202,6 +271,7 @@ final class Point {
     }
 
     void onExpired(long journalStart, long oldestPoint) {
+        clock.onExpired(journalStart);
         abandoned.values().removeIf(end -> end <= journalStart);
         deleted.removeIf(topic -> topic.point() < oldestPoint);
     }
@@ -213,7 +283,18 @@ final class Point {
         topics().forEach(TopicBackup::onInPoint);
     }
 
+    /** If the first run's clock was ahead, the times that a restore accepts begin with those of the next run. */
+    private long earliestMs(long firstPointMs) {
+        return firstPointMs <= WriterClock.SYSTEM.nowMs()
+                ? firstPointMs
+                : clock.jumps().stream()
+                        .filter(ClockRecord.Jump::isBackwards)
+                        .mapToLong(ClockRecord.Jump::afterMs)
+                        .reduce(Math.min(firstPointMs, timeMs), Math::min);
+    }
+
     BackupDescription describe(String clusterId, String location, long sizeBytes, long firstPointMs) {
+        final boolean timesRise = clock.jumps().stream().noneMatch(ClockRecord.Jump::isBackwards);
         final List<PartitionBackup> partitions = topics().stream()
                 .sorted(Comparator.comparing(TopicBackup::name))
                 .flatMap(topic -> topic.partitions().stream())
@@ -225,7 +306,7 @@ final class Point {
                 location,
                 sizeBytes,
                 Duration.ofMillis(keepMs),
-                Instant.ofEpochMilli(firstPointMs),
+                Instant.ofEpochMilli(earliestMs(firstPointMs)),
                 Instant.ofEpochMilli(timeMs),
                 instantOrNull(completeMs()),
                 topics().stream().map(TopicBackup::name).sorted().toList(),
@@ -236,7 +317,7 @@ final class Point {
                         .toList(),
                 excluded,
                 deleted.stream()
-                        .filter(topic -> topic.timeMs() >= firstPointMs)
+                        .filter(topic -> topic.timeMs() >= firstPointMs || !timesRise)
                         .map(topic ->
                                 new BackupDescription.DeletedTopic(topic.name(), Instant.ofEpochMilli(topic.timeMs())))
                         .toList(),
@@ -276,6 +357,11 @@ final class Point {
                 out.writeLong(range.getKey());
                 out.writeLong(range.getValue());
             }
+            out.writeByte(ADDITION_VERSION);
+            clock.write(out);
+            for (TopicBackup topic : topics()) {
+                topic.writeAddition(out);
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -309,6 +395,14 @@ final class Point {
             }
             for (int left = in.readInt(); left > 0; left--) {
                 point.abandoned.put(in.readLong(), in.readLong());
+            }
+            // The point is whole without the addition, so one of another version is ignored.
+            point.hasAddition = in.read() == ADDITION_VERSION;
+            point.clock = point.hasAddition ? ClockRecord.read(in) : new ClockRecord(timeMs, offset + 1);
+            if (point.hasAddition) {
+                for (TopicBackup topic : point.topics()) {
+                    topic.readAddition(in);
+                }
             }
             point.onAppended(offset, timeMs);
             return point;

@@ -1,6 +1,7 @@
 package io.tidemark.backup.internal;
 
 import io.tidemark.client.Client;
+import io.tidemark.log.TopicPartition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -8,22 +9,29 @@ import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Brings the state of a point up to date with the cluster, and replaces the copies that are old or broken. */
 final class Rounds {
+    private static final Logger LOG = LoggerFactory.getLogger(Rounds.class);
     private static final int PASSES_MAX = 3;
     private static final long PASS_NS_MIN = TimeUnit.SECONDS.toNanos(2);
     private static final long SEARCH_NS_MIN = TimeUnit.SECONDS.toNanos(10);
     private static final long RENEWAL_MS_MIN = TimeUnit.DAYS.toMillis(1);
     private static final String BACKLOG = "it has a backlog";
     private static final String OPEN_TRANSACTION = "it waits for an open transaction";
+    private static final String UNLISTED = "the cluster does not list the partition; if it has returned to data"
+            + " directories from before the partition was added, run the backup with --once --full";
 
     private final Client client;
     private final Journal journal;
     private final Point point;
     private final WriterSettings settings;
     private final CopyProgress progress;
+    private final Rights rights;
     /** The new copies that have reached the old one's end once, in a read that was overtaken. */
     private final Set<Copy> caughtUp = Collections.newSetFromMap(new WeakHashMap<>());
     /** The last cut. */
@@ -31,7 +39,10 @@ final class Rounds {
     /** The oldest cut that a partition has not reached. A long transaction or a backlog keeps it from each new one. */
     private @Nullable Cut pending;
 
+    private BooleanSupplier mustEnd = () -> false;
     private boolean hasSeenTransactions;
+    /** Whether the next point omits the partitions that the cluster does not list. A broker's fault can hide one too. */
+    private boolean dropsUnlisted;
 
     Rounds(Client client, Journal journal, Point point, WriterSettings settings) {
         this.client = client;
@@ -39,6 +50,11 @@ final class Rounds {
         this.point = point;
         this.settings = settings;
         this.progress = new CopyProgress(settings.progress());
+        this.rights = new Rights(settings);
+    }
+
+    void endCopiesWhen(BooleanSupplier condition) {
+        mustEnd = condition;
     }
 
     private Copy newCopy() {
@@ -48,16 +64,58 @@ final class Rounds {
     /** Copies up to a new cut, or until about a {@link System#nanoTime}. The point may then be appended. */
     void catchUp(long deadlineNs) throws InterruptedException {
         hasSeenTransactions = false;
+        if (pending != null && pending.timeMs() > settings.nowMs()) {
+            pending = null;
+        }
+        final List<PartitionBackup> intact = point.partitions().stream()
+                .filter(partition -> !partition.copy().isBroken())
+                .toList();
         try (Leaders leaders = new Leaders(client)) {
             Cut last;
             int passes = 0;
             do {
-                last = new Cuts(client.admin(), leaders, point, settings, this::newCopy).take();
+                last = new Cuts(client.admin(), leaders, point, settings, rights, this::newCopy).take();
                 cut = last;
-            } while (pass(last, deadlineNs, ++passes == PASSES_MAX));
+            } while (pass(last, leaders, deadlineNs, ++passes == PASSES_MAX));
+            settleUnlisted(last);
+            warnOfBroken(intact);
             if (hasSeenTransactions) {
                 SplitTransactions.omit(client, leaders, point, last, settings, atLeast(SEARCH_NS_MIN, deadlineNs));
             }
+        }
+        if (point.isBehind()) {
+            // Fails if the cluster was lost during the round. A point after its restore would show it as alive.
+            var unused = client.admin().describeCluster();
+        }
+    }
+
+    private void settleUnlisted(Cut last) {
+        for (TopicPartition name : last.unlisted()) {
+            final TopicBackup topic = point.topic(name.topic());
+            if (topic == null || name.partition() >= topic.partitions().size()) {
+                continue;
+            }
+            if (dropsUnlisted) {
+                topic.keepPartitions(name.partition());
+            } else {
+                topic.partitions().get(name.partition()).markBehind(UNLISTED);
+            }
+        }
+        dropsUnlisted = false;
+    }
+
+    private void warnOfBroken(List<PartitionBackup> wereIntact) {
+        final List<PartitionBackup> broken = wereIntact.stream()
+                .filter(partition -> partition.copy().isBroken())
+                .toList();
+        if (!broken.isEmpty()) {
+            LOG.warn(
+                    "the backup cannot continue its copies of some partitions: location={}, partitions={}, first={},"
+                            + " cause={}; the earlier restore points keep the former records until they expire",
+                    settings.location(),
+                    broken.size(),
+                    broken.get(0).name(),
+                    broken.get(0).behind().reason());
         }
     }
 
@@ -71,7 +129,9 @@ final class Rounds {
     }
 
     /** Returns whether another pass should follow. */
-    private boolean pass(Cut to, long deadlineNs, boolean isLast) throws InterruptedException {
+    private boolean pass(Cut to, Leaders leaders, long deadlineNs, boolean isLast) throws InterruptedException {
+        final long lostConnections = leaders.lostConnections();
+        dropsUnlisted |= new HistoryCheck(client, lostConnections).run(to);
         final List<Copier.Task> tasks = new ArrayList<>();
         to.ends().forEach((partition, end) -> {
             // This finds an unclean election also in a partition that has nothing new to read.
@@ -93,9 +153,12 @@ final class Rounds {
         }
         final Set<PartitionBackup> overtaken;
         try (Copier copier = new Copier(client, journal, point.offset(), progress)) {
-            copier.copy(tasks, passDeadline(deadlineNs));
+            copier.copy(tasks, passDeadline(deadlineNs), mustEnd);
             hasSeenTransactions |= copier.hasSeenTransactions();
             overtaken = copier.overtaken();
+        }
+        if (leaders.lostConnections() != lostConnections) {
+            dropsUnlisted |= new HistoryCheck(client, leaders.lostConnections()).run(to);
         }
         final boolean isReached = settle(to, overtaken);
         // A further pass has little to read, so it is seldom overtaken again.
@@ -126,7 +189,9 @@ final class Rounds {
         }
         point.onCut(
                 reached.timeMs(),
-                reached.commits() == null ? reached.groupsProblem() : "they wait for the partitions that are behind");
+                reached.groupsProblem().isEmpty()
+                        ? "they wait for the partitions that are behind"
+                        : reached.groupsProblem());
         return isReached;
     }
 
@@ -147,9 +212,18 @@ final class Rounds {
             }
         }
         if (candidate.commits() != null) {
-            point.onGroups(candidate.timeMs(), candidate.commits());
+            point.onGroups(
+                    candidate.timeMs(),
+                    candidate.commits(),
+                    candidate.groupsProblem().isEmpty());
         }
         return true;
+    }
+
+    /** Begins a new copy of each partition that the cluster has. */
+    void copyAgain() {
+        dropsUnlisted = true;
+        planRenewals(journal.endOffset());
     }
 
     /** Begins a new copy of each partition whose newest copy is broken, too old, or began below an offset. */
@@ -189,7 +263,7 @@ final class Rounds {
         final long journalEnd = journal.endOffset();
         final Set<PartitionBackup> overtaken;
         try (Copier copier = new Copier(client, journal, point.offset(), progress)) {
-            copier.copy(tasks, passDeadline(deadlineNs));
+            copier.copy(tasks, passDeadline(deadlineNs), mustEnd);
             overtaken = copier.overtaken();
         }
         tasks.removeIf(task -> task.copy().isBroken() || task.copy().endOffset() < task.toOffset());

@@ -32,6 +32,7 @@ final class TopicBackup {
     private final List<PartitionBackup> partitions = new ArrayList<>();
     private Config config;
     private List<Commit> commits = List.of();
+    private List<Integer> brokers = List.of();
     private boolean isInPoint;
 
     TopicBackup(String name, UUID id, Config config) {
@@ -52,8 +53,14 @@ final class TopicBackup {
         return config;
     }
 
-    void config(Config current) {
-        config = current;
+    /** Returns the brokers of the first partition when the topic was last described. Release 0.8 stores none. */
+    List<Integer> brokers() {
+        return brokers;
+    }
+
+    void follow(TopicDescription current) {
+        config = Config.of(current);
+        brokers = current.partitions().get(0).assignment();
     }
 
     List<PartitionBackup> partitions() {
@@ -62,6 +69,11 @@ final class TopicBackup {
 
     void addPartition(Copy copy, long completeMs) {
         partitions.add(new PartitionBackup(new TopicPartition(name, partitions.size()), id, copy, completeMs));
+    }
+
+    void keepPartitions(int count) {
+        partitions.subList(count, partitions.size()).clear();
+        commits = commits.stream().filter(commit -> commit.partition() < count).toList();
     }
 
     List<Commit> commits() {
@@ -140,6 +152,26 @@ final class TopicBackup {
             out.writeInt(commit.partition());
             out.writeLong(commit.offset());
             out.writeUTF(commit.metadata());
+        }
+    }
+
+    void writeAddition(DataOutput out) throws IOException {
+        out.writeInt(brokers.size());
+        for (int broker : brokers) {
+            out.writeInt(broker);
+        }
+        for (PartitionBackup partition : partitions) {
+            partition.writeAddition(out);
+        }
+    }
+
+    void readAddition(DataInput in) throws IOException {
+        brokers = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            brokers.add(in.readInt());
+        }
+        for (PartitionBackup partition : partitions) {
+            partition.readAddition(in);
         }
     }
 

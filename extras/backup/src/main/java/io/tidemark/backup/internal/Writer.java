@@ -7,6 +7,7 @@ import io.tidemark.log.StorageException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +55,9 @@ public final class Writer implements AutoCloseable {
                     journal.deleteBefore(journal.endOffset());
                 }
                 final Point point = last == null ? new Point(settings.nowMs()) : last;
+                if (!point.hasAddition()) {
+                    StoredBatches.addTo(point, reader);
+                }
                 point.continueAt(journal.endOffset(), settings);
                 return new Writer(client, store, clusterId, settings, journal, point);
             }
@@ -66,6 +70,7 @@ public final class Writer implements AutoCloseable {
     /** See {@code Backup.Builder.runOnce}. */
     public static BackupDescription runOnce(Client client, WriterSettings settings) throws InterruptedException {
         final long startMs = settings.nowMs();
+        final long startUptimeMs = settings.clock().uptimeMs();
         try (BackupStore store = BackupStore.open(settings.location())) {
             final String clusterId = client.admin().describeCluster().clusterId();
             store.register(clusterId, true);
@@ -73,7 +78,7 @@ public final class Writer implements AutoCloseable {
                 if (settings.copiesAgain()) {
                     writer.copyAgain();
                 }
-                return writer.runUntilComplete(startMs);
+                return writer.runUntilComplete(startMs, startUptimeMs);
             }
         } catch (StorageException e) {
             throw StoreErrors.explained(e, settings);
@@ -91,13 +96,16 @@ public final class Writer implements AutoCloseable {
         }
     }
 
-    private BackupDescription runUntilComplete(long startMs) throws InterruptedException {
+    private BackupDescription runUntilComplete(long calledMs, long calledUptimeMs) throws InterruptedException {
         final long intervalNs = settings.interval().toNanos();
         long progressNs = System.nanoTime();
         for (long pauseNs = PAUSE_NS_MIN; ; pauseNs = Math.min(2 * pauseNs, PAUSE_NS_MAX)) {
             final Map<PartitionBackup, Long> ends = new HashMap<>();
             point.partitions().forEach(each -> ends.put(each, each.copy().endOffset()));
             final BackupDescription description = round(System.nanoTime() + intervalNs);
+            // If the clock was set back, the call is earlier by its present time.
+            final long startMs =
+                    Math.min(calledMs, settings.nowMs() - (settings.clock().uptimeMs() - calledUptimeMs));
             final boolean isCatchingUp = point.partitions().stream()
                     .anyMatch(each -> each.completeMs() < startMs
                             && each.copy().endOffset()
@@ -113,12 +121,18 @@ public final class Writer implements AutoCloseable {
         }
     }
 
+    /** Sets what ends a round's or a renewal's copying before its deadline. The writer's thread tests it often. */
+    void endCopiesWhen(BooleanSupplier condition) {
+        rounds.endCopiesWhen(condition);
+    }
+
     void copyAgain() {
-        rounds.planRenewals(journal.endOffset());
+        rounds.copyAgain();
     }
 
     /** Copies until about a {@link System#nanoTime} at most, and uploads a point. */
     BackupDescription round(long deadlineNs) throws InterruptedException {
+        point.readClock(settings.clock());
         // First, because a full store needs it, and a short run must leave the log time to delete the objects.
         expire();
         journal.upload();
@@ -132,9 +146,7 @@ public final class Writer implements AutoCloseable {
         }
         registration.beforeCut();
         rounds.catchUp(deadlineNs);
-        // No two points have the same time, so that each can be chosen.
-        final long nowMs = settings.nowMs();
-        journal.appendPoint(point, nowMs == point.timeMs() ? nowMs + 1 : nowMs);
+        journal.appendPoint(point, point.nextTimeMs(settings.clock(), journal.endOffset()));
         journal.upload();
         try (JournalReader reader = new JournalReader(store, clusterId)) {
             final BackupDescription description = reader.describe(point);
@@ -164,13 +176,13 @@ public final class Writer implements AutoCloseable {
 
     /** Deletes what only the points before the last one that is older than {@code keep} need. */
     private void expire() {
-        final long nowMs = settings.nowMs();
+        final long nowMs = point.clock().trustedMs();
         if (point.offset() < 0 || Math.abs(nowMs - expiredMs) < point.keepMs() / EXPIRIES_PER_KEEP) {
             return;
         }
         // A reader sees only uploaded points, so the last of those stays while the store is full.
         try (JournalReader reader = new JournalReader(store, clusterId)) {
-            final Point oldest = PointTimes.at(reader, nowMs - point.keepMs(), true);
+            final Point oldest = PointTimes.oldestKept(reader, nowMs - point.keepMs(), settings.nowMs());
             if (oldest != null) {
                 final long start = Math.min(oldest.firstNeeded(), point.firstNeeded());
                 journal.expire(start, oldest.timeMs());

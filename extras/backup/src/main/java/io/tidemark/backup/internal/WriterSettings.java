@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  * The values of a {@code Backup.Builder}.
  *
  * @param keep null for the value that the backup has stored
- * @param wallClock milliseconds since the Unix epoch
  */
 public record WriterSettings(
         String location,
@@ -27,7 +25,7 @@ public record WriterSettings(
         boolean copiesAgain,
         RemoteLog.Progress progress,
         Consumer<BackupDescription> onPoint,
-        LongSupplier wallClock) {
+        WriterClock clock) {
     private static final int PATTERN_LENGTH_MAX = 10_000;
 
     /** Compiles the pattern of excluded topics. */
@@ -49,7 +47,7 @@ public record WriterSettings(
     WriterSettings excluding(List<String> regexes) {
         final List<Pattern> patterns = regexes.stream().map(Pattern::compile).toList();
         return new WriterSettings(
-                location, interval, keep, patterns, workDirectory, copiesAgain, progress, onPoint, wallClock);
+                location, interval, keep, patterns, workDirectory, copiesAgain, progress, onPoint, clock);
     }
 
     boolean includes(String topic) {
@@ -57,7 +55,7 @@ public record WriterSettings(
     }
 
     long nowMs() {
-        return wallClock.getAsLong();
+        return clock.nowMs();
     }
 
     /** Returns how long the others wait for a silent writer. The minute covers the timeouts within a round. */
