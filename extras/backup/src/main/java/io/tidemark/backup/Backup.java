@@ -3,6 +3,7 @@ package io.tidemark.backup;
 import io.tidemark.backup.internal.BackupStore;
 import io.tidemark.backup.internal.Verifier;
 import io.tidemark.backup.internal.Writer;
+import io.tidemark.backup.internal.WriterClock;
 import io.tidemark.backup.internal.WriterSettings;
 import io.tidemark.backup.internal.WriterThread;
 import io.tidemark.client.Client;
@@ -34,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Several clusters.</b> Each cluster id has its own backup below the location, and a writer changes only that of
  * its own cluster. A cluster that runs on copies of another's data directories has the same id, and needs another
- * location.
+ * location. A client stays bound to its cluster. If that is lost and replaced, the backup warns and gives up its lease,
+ * and the new cluster needs a new client and a new backup.
  *
  * <p>Thread-safe.
  */
@@ -108,8 +110,28 @@ public final class Backup implements AutoCloseable {
     }
 
     /**
-     * Stops without a further restore point, and lets another instance take over. Waits at most 10 seconds for the
-     * store. Does not close the client. Idempotent.
+     * Makes a restore point now, and waits until the store has one with all records and offsets that were committed
+     * before this call. Concurrent calls share their points. Each point costs several requests to the store, so call
+     * this after a batch of work, and not after each record.
+     *
+     * <p>If another instance writes the backup, this one takes over. That is slower, and the other instance loses what
+     * it has copied since its last point.
+     *
+     * @return the backup with that point
+     * @throws BackupException if the backup is closed or has stopped, or after the timeout, as when the store fails, a
+     *     partition is offline or a transaction stays open. The message has the cause, and the backup keeps trying
+     * @throws IllegalStateException if a listener of this backup calls it
+     */
+    public BackupDescription flush(Duration timeout) throws InterruptedException {
+        return thread.flush(Objects.requireNonNull(timeout, "timeout"));
+    }
+
+    /**
+     * Makes a last restore point, stops, and lets another instance take over. If that point is not complete within 4
+     * seconds, it logs a warning. It returns after 6 seconds at most, also if the store hangs. To wait longer, call
+     * {@link #flush} first. While another instance writes, this one makes no point, and does not warn.
+     *
+     * <p>Does not close the client, which must still be open for the last point. Keeps the interrupt flag. Idempotent.
      */
     @Override
     public void close() {
@@ -128,6 +150,7 @@ public final class Backup implements AutoCloseable {
         private @Nullable Duration keep;
         private Path workDirectory = Path.of(System.getProperty("java.io.tmpdir"));
         private boolean copiesAgain;
+        private boolean takesOver;
         private RemoteLog.Progress progress = (doneBytes, totalBytes) -> {};
         private Consumer<BackupDescription> onPoint = description -> {};
 
@@ -159,7 +182,8 @@ public final class Backup implements AutoCloseable {
         }
 
         /**
-         * Leaves out the topics whose whole name matches a regular expression. Each call adds one.
+         * Leaves out the topics whose whole name matches a regular expression. Each call adds one. A matching group is
+         * left out only if the client may no longer describe it.
          *
          * @throws IllegalArgumentException if the expression is malformed
          */
@@ -186,6 +210,15 @@ public final class Backup implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Makes the instance take over when it starts, even if another seems to be writing. Use it in a service with
+         * one instance. After that was killed, its backup otherwise pauses for about three intervals and a minute.
+         */
+        public Builder takeOver() {
+            takesOver = true;
+            return this;
+        }
+
         /** Sets what receives the progress of copying, on the writer's thread. The total is an estimate. */
         public Builder onProgress(RemoteLog.Progress listener) {
             progress = Objects.requireNonNull(listener, "listener");
@@ -202,12 +235,17 @@ public final class Backup implements AutoCloseable {
          * Starts the backup on a thread of its own. Returns without contacting the store or the cluster.
          *
          * @param client needs the rights to read all topics and to describe all groups. The backup has only those that
-         *     the client may describe. It stops if the client is closed
+         *     the client may describe. One whose right is withdrawn is behind, and keeps what was copied. The backup
+         *     stops if the client is closed
          * @throws IllegalArgumentException if no store on the class path supports the location, or the client wraps
          *     its consumers
          */
         public Backup start(Client client) {
-            return new Backup(WriterThread.start(Objects.requireNonNull(client, "client"), settings()));
+            Objects.requireNonNull(client, "client");
+            return new Backup(
+                    takesOver
+                            ? WriterThread.startAsWriter(client, settings())
+                            : WriterThread.start(client, settings()));
         }
 
         /**
@@ -234,7 +272,7 @@ public final class Backup implements AutoCloseable {
                     copiesAgain,
                     progress,
                     onPoint,
-                    System::currentTimeMillis);
+                    WriterClock.SYSTEM);
         }
     }
 }
