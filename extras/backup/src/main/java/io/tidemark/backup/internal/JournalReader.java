@@ -10,11 +10,15 @@ import io.tidemark.log.RemoteSummary;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.archive.upload.Availability;
 import io.tidemark.log.archive.upload.DamagedObjectException;
+import io.tidemark.log.archive.upload.Entry;
 import io.tidemark.log.archive.upload.MissingManifest;
+import io.tidemark.log.archive.upload.RebuiltManifest;
 import io.tidemark.log.io.ObjectStoreException;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Reads what the writers have uploaded of one cluster's journal by the time of the open. Fences no writer. */
@@ -29,6 +33,7 @@ final class JournalReader implements AutoCloseable {
     }
 
     private static final int PROBLEMS_MAX = 20;
+    private static final int EXAMINED_MAX = 1_000;
 
     private final String clusterId;
     private final String location;
@@ -36,6 +41,9 @@ final class JournalReader implements AutoCloseable {
     private final RemoteLog archive;
     private final RemoteSummary summary;
     private @Nullable String manifestProblem;
+
+    /** The damaged objects whose parts were looked for. */
+    private final Set<Entry> examined = new HashSet<>();
 
     JournalReader(BackupStore store, String clusterId) {
         this.clusterId = clusterId;
@@ -80,11 +88,36 @@ final class JournalReader implements AutoCloseable {
      * that cannot be read. It lists the objects, and downloads no record. {@code toOffset} is exclusive.
      */
     List<String> unavailable(long fromOffset, long toOffset) {
-        return translated(() -> Availability.check(objects.retrying(), fromOffset, toOffset, PROBLEMS_MAX))
-                .damage()
-                .stream()
-                .map(damage -> StoreErrors.problemOf(withRefusal(damage)))
-                .toList();
+        return translated(() -> {
+            List<DamagedObjectException> found;
+            do {
+                found = Availability.check(objects.retrying(), fromOffset, toOffset, PROBLEMS_MAX)
+                        .damage();
+            } while (usesPartsOfAny(found));
+            return found.stream()
+                    .map(damage -> StoreErrors.problemOf(withRefusal(damage)))
+                    .toList();
+        });
+    }
+
+    private boolean usesPartsOfAny(List<DamagedObjectException> found) throws IOException {
+        boolean usesParts = false;
+        for (DamagedObjectException damage : found) {
+            usesParts |= usesPartsOf(damage);
+        }
+        return usesParts;
+    }
+
+    /** Returns whether later reads take the parts of a merged object that a copy of the location lacks. */
+    private boolean usesPartsOf(DamagedObjectException damage) throws IOException {
+        if (examined.size() == EXAMINED_MAX || !examined.add(damage.entry())) {
+            return false;
+        }
+        final RebuiltManifest rebuilt = RebuiltManifest.withPartsOf(objects.retrying(), damage.entry());
+        if (rebuilt != null) {
+            objects.substitute(rebuilt.version(), rebuilt.manifest());
+        }
+        return rebuilt != null;
     }
 
     /** Adds the store's error if the object only appears to be missing. */
@@ -132,16 +165,21 @@ final class JournalReader implements AutoCloseable {
         }
     }
 
-    private long forEachUntilDamage(long fromOffset, long toOffset, Handler handler) {
+    private long forEachUntilDamage(long fromOffset, long toOffset, Handler handler) throws IOException {
+        final long[] next = {fromOffset};
         try {
             archive.forEachBatch(fromOffset, toOffset, batch -> {
                 final RecordCursor record = batch.records();
                 if (record.next()) {
                     handler.onRecord(RecordKey.decode(record.key(), location), record, batch.sizeInBytes());
                 }
+                next[0] = batch.lastOffset() + 1;
             });
             return toOffset;
         } catch (DamagedObjectException e) {
+            if (usesPartsOf(e)) {
+                return next[0];
+            }
             handler.onDamage(withRefusal(e));
             return Math.max(fromOffset + 1, e.nextOffset());
         }
@@ -156,13 +194,17 @@ final class JournalReader implements AutoCloseable {
     /** Returns the offset of the first point with this or a later time, or the end. Only points have a timestamp. */
     long offsetForTime(long timeMs, boolean skipsDamage) {
         final long offset = translated(() -> {
-            try {
-                return archive.offsetForTimestamp(Math.max(0, timeMs));
-            } catch (DamagedObjectException e) {
-                if (!skipsDamage) {
-                    throw e;
+            while (true) {
+                try {
+                    return archive.offsetForTimestamp(Math.max(0, timeMs));
+                } catch (DamagedObjectException e) {
+                    if (usesPartsOf(e)) {
+                        continue;
+                    } else if (!skipsDamage) {
+                        throw e;
+                    }
+                    return e.fromOffset();
                 }
-                return e.fromOffset();
             }
         });
         return offset < 0 ? summary.endOffset() : Math.min(offset, summary.endOffset());

@@ -5,13 +5,17 @@ import static io.tidemark.backup.internal.Store.round;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.backup.BackupDescription;
+import io.tidemark.backup.BackupException;
+import io.tidemark.backup.Restore;
 import io.tidemark.log.RemoteLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -48,6 +52,36 @@ class GracePeriodTest extends OneBroker {
         Files.writeString(manifest, copied);
 
         assertEquals(cluster.dump("orders"), store.restored(cluster, "orders", point));
+    }
+
+    @Test
+    void shouldRestoreACopyWhoseManifestIsNewerThanItsListing() throws Exception {
+        final Path objects =
+                store.directory.resolve(cluster.admin().describeCluster().clusterId() + "/objects");
+        List<Path> listed = List.of();
+        List<String> contents = List.of();
+        try (Writer writer = store.writer(cluster)) {
+            for (int rounds = 0; rounds < 30; rounds++) {
+                cluster.fill("orders", "a", 1);
+                round(writer);
+                if (rounds == 5) {
+                    listed = Store.files(objects);
+                    contents = cluster.dump("orders");
+                }
+            }
+        }
+        for (Path file : Store.files(objects)) {
+            if (!listed.contains(file)) {
+                Files.delete(file);
+            }
+        }
+        final Restore.Builder request = store.restore().topic("orders", "copy");
+
+        assertThrows(BackupException.class, () -> request.plan(cluster.client()));
+        assertEquals(
+                List.of(), request.acceptLoss().plan(cluster.client()).run().lost());
+
+        assertEquals(contents, cluster.dump("copy"));
     }
 
     @Test

@@ -10,9 +10,12 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Nothing shows whether later objects were lost with the manifest, so a caller must not use the result in silence.
  *
- * @param version of the corrupt manifest, or null if it is missing
+ * @param version of the stored manifest, or null if it is missing
  */
 public record RebuiltManifest(Manifest manifest, @Nullable String version) {
     /** Their entries fit a manifest, whose next writer moves them to pages. */
@@ -56,6 +59,44 @@ public record RebuiltManifest(Manifest manifest, @Nullable String version) {
         return new RebuiltManifest(continued(store, newestSaved(store)), found == null ? null : found.version());
     }
 
+    /**
+     * Returns the stored manifest with the parts of a merged object or of a page that the store lacks, or null if it has
+     * none of them. A tool that lists a location at 12:00 and copies its manifest at 12:20 has copied the parts, and not
+     * the object into which the writer has merged them at 12:10. Both have the same records.
+     */
+    public static @Nullable RebuiltManifest withPartsOf(ObjectStore store, Entry missing) throws IOException {
+        final Entry.Key key = Entry.Key.parse(missing.key());
+        if (key == null || !(key.isCopy() || missing.level() > 0)) {
+            return null;
+        }
+        final Manifest.Stored found = MissingManifest.require(store, Manifest.read(store));
+        final Manifest stored = found.manifest();
+        final List<Entry> entries = new ArrayList<>(stored.contents().entries());
+        final int index = entries.indexOf(missing);
+        if (index < 0) {
+            return null;
+        }
+        final NavigableMap<Long, Candidate> parts = newestByEnd(store, missing.baseOffset(), missing.endOffset());
+        final Candidate last = parts.get(missing.endOffset());
+        if (parts.isEmpty() || (last != null && last.listed().key().equals(missing.key()))) {
+            return null;
+        }
+        final NavigableSet<Long> base = new TreeSet<>(List.of(missing.baseOffset()));
+        entries.remove(index);
+        entries.addAll(index, chain(store, parts, base, missing.endOffset(), missing.storedAtMs()));
+        final Manifest.Contents contents =
+                stored.contents().with(List.copyOf(entries), stored.contents().compaction());
+        return new RebuiltManifest(
+                new Manifest(
+                        stored.sequence(),
+                        stored.writer(),
+                        stored.clock(),
+                        contents,
+                        stored.settings(),
+                        stored.positions()),
+                found.version());
+    }
+
     /** Returns whether a location has objects of an archive, with or without its manifest. */
     private static boolean hasRemains(ObjectStore store) throws IOException {
         return !store.list(Entry.PREFIX, "", 1).isEmpty()
@@ -82,8 +123,13 @@ public record RebuiltManifest(Manifest manifest, @Nullable String version) {
     }
 
     private static Manifest continued(ObjectStore store, Manifest saved) throws IOException {
-        final NavigableMap<Long, Candidate> objects = newestByEnd(store, saved);
-        final List<Entry> entries = entriesUpTo(store, saved, objects, endOf(objects, saved));
+        // The objects in a page are never merged.
+        final long pagedBelow = saved.contents().entries().stream()
+                .filter(entry -> entry.level() > 0)
+                .mapToLong(Entry::endOffset)
+                .reduce(saved.startOffset(), Math::max);
+        final NavigableMap<Long, Candidate> objects = newestByEnd(store, pagedBelow, Long.MAX_VALUE);
+        final List<Entry> entries = entriesOf(store, saved, objects);
         final long generation = objects.values().stream()
                 .mapToLong(object -> object.key().generation())
                 .reduce(saved.writer().generation(), Math::max);
@@ -113,12 +159,8 @@ public record RebuiltManifest(Manifest manifest, @Nullable String version) {
                 saved.positions());
     }
 
-    /** Lists the objects after the saved pages. The objects in a page are never merged. */
-    private static NavigableMap<Long, Candidate> newestByEnd(ObjectStore store, Manifest saved) throws IOException {
-        final long from = saved.contents().entries().stream()
-                .filter(entry -> entry.level() > 0)
-                .mapToLong(Entry::endOffset)
-                .reduce(saved.startOffset(), Math::max);
+    /** Lists the objects that end above {@code from}, and at or below {@code to}. */
+    private static NavigableMap<Long, Candidate> newestByEnd(ObjectStore store, long from, long to) throws IOException {
         final BinaryOperator<Candidate> newer = BinaryOperator.maxBy(
                 Comparator.<Candidate>comparingLong(object -> object.key().generation())
                         .thenComparingLong(object -> object.key().counter()));
@@ -128,7 +170,9 @@ public record RebuiltManifest(Manifest manifest, @Nullable String version) {
                 page = store.listDetails(Entry.PREFIX, page.get(page.size() - 1).key(), KEYS_MAX)) {
             for (final Listed object : page) {
                 final Entry.Key key = Entry.Key.parse(object.key());
-                if (key != null && object.key().endsWith(Entry.DATA_SUFFIX)) {
+                if (key != null && key.endOffset() > to) {
+                    return objects;
+                } else if (key != null && object.key().endsWith(Entry.DATA_SUFFIX)) {
                     objects.merge(key.endOffset(), new Candidate(object, key), newer);
                 }
             }
@@ -155,32 +199,45 @@ public record RebuiltManifest(Manifest manifest, @Nullable String version) {
                 .reduce(saved.endOffset(), Math::max);
     }
 
-    private static List<Entry> entriesUpTo(
-            ObjectStore store, Manifest saved, NavigableMap<Long, Candidate> objects, long endOffset)
+    private static List<Entry> entriesOf(ObjectStore store, Manifest saved, NavigableMap<Long, Candidate> objects)
             throws IOException {
-        final NavigableMap<Long, Entry> known = new TreeMap<>();
-        saved.contents().entries().forEach(entry -> known.put(entry.endOffset(), entry));
-        final long nowMs = saved.clock().archiveMs();
-        final Deque<Entry> added = new ArrayDeque<>();
-        long offset = endOffset;
-        while (offset > saved.startOffset() && !known.containsKey(offset)) {
+        final NavigableSet<Long> known = new TreeSet<>(List.of(saved.startOffset()));
+        saved.contents().entries().forEach(entry -> known.add(entry.endOffset()));
+        final long end = endOf(objects, saved);
+        final Deque<Entry> added =
+                chain(store, objects, known, end, saved.clock().archiveMs());
+        if (saved.equals(EMPTY) && !added.isEmpty() && added.getFirst().bytes() == 0) {
+            // The offsets before the first object have expired.
+            added.removeFirst();
+        }
+        final long from = added.isEmpty() ? end : added.getFirst().baseOffset();
+        return Stream.concat(
+                        saved.contents().entries().stream().filter(entry -> entry.endOffset() <= from), added.stream())
+                .toList();
+    }
+
+    /** Returns consecutive entries, from one of some known offsets up to an end. Missing ones fill any holes. */
+    private static Deque<Entry> chain(
+            ObjectStore store,
+            NavigableMap<Long, Candidate> objects,
+            NavigableSet<Long> known,
+            long end,
+            long storedAtMs)
+            throws IOException {
+        final Deque<Entry> entries = new ArrayDeque<>();
+        long offset = end;
+        while (offset > known.first() && !known.contains(offset)) {
             final Candidate object = objects.get(offset);
-            Entry entry = object == null ? null : ListedObject.entryOf(store, object.listed(), offset, nowMs);
+            Entry entry = object == null ? null : ListedObject.entryOf(store, object.listed(), offset, storedAtMs);
             if (entry == null) {
                 final long below = Math.max(
                         Objects.requireNonNullElse(objects.lowerKey(offset), 0L),
-                        Objects.requireNonNullElse(known.lowerKey(offset), saved.startOffset()));
-                if (below == 0 && object == null && saved.equals(EMPTY)) {
-                    // The earlier offsets have expired.
-                    break;
-                }
-                entry = ListedObject.missing(below, offset, nowMs);
+                        Objects.requireNonNull(known.lower(offset)));
+                entry = ListedObject.missing(below, offset, storedAtMs);
             }
-            added.addFirst(entry);
+            entries.addFirst(entry);
             offset = entry.baseOffset();
         }
-        final List<Entry> entries = new ArrayList<>(known.headMap(offset, true).values());
-        entries.addAll(added);
-        return List.copyOf(entries);
+        return entries;
     }
 }
