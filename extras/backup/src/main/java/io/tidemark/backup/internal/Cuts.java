@@ -114,6 +114,7 @@ final class Cuts {
                         settings.includes(topic.name()) && !topic.partitions().isEmpty())
                 .toList();
         final ClusterDescription cluster = admin.describeCluster();
+        leaders.releaseUndone(topics);
         final Set<UUID> listed = topics.stream().map(TopicDescription::topicId).collect(Collectors.toSet());
         hidden = rights.hidden(
                 leaders.context(),

@@ -3,7 +3,9 @@ package io.tidemark.backup.internal;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.IsolationLevel;
+import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.BarrierCall;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.CoordinatorRoute;
@@ -196,6 +198,35 @@ final class Leaders implements AutoCloseable {
     /** Lets the client forget a deleted topic, unless the application uses it too. */
     void release(String topic) {
         context.agent().execute(() -> context.metadata().release(topic));
+    }
+
+    /**
+     * Lets the client forget the topics of which it knows a later state than the cluster has. It never goes back to a
+     * lower leader epoch by itself, so after a return to copied data directories the leaders would reject its requests.
+     */
+    void releaseUndone(List<TopicDescription> listed) {
+        context.agent().execute(() -> {
+            for (TopicDescription topic : listed) {
+                final TopicDescription known = context.agent().view().topic(topic.name());
+                if (known != null && isLater(known, topic)) {
+                    context.metadata().borrow(topic.name());
+                    context.metadata().release(topic.name());
+                }
+            }
+        });
+    }
+
+    private static boolean isLater(TopicDescription known, TopicDescription listed) {
+        if (!known.topicId().equals(listed.topicId())) {
+            return true;
+        }
+        for (PartitionDescription state : listed.partitions()) {
+            if (state.partition() < known.partitions().size()
+                    && known.partitions().get(state.partition()).leaderEpoch() > state.leaderEpoch()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override

@@ -14,6 +14,7 @@ import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
@@ -109,6 +110,46 @@ class TwoHistoriesTest extends OneBroker {
             assertEquals(List.of(), mended.behind());
             assertEquals(3, restored(mended, "kept"));
             assertEquals(3, restored(earlier, "undone"));
+        }
+    }
+
+    @Test
+    void shouldCopyAgainIfTheEpochIsLowerWhileTheWriterRuns() throws IOException, InterruptedException {
+        startAndCopy();
+        for (int restart = 0; restart < 2; restart++) {
+            broker.close();
+            startOn("data");
+        }
+        send("undone", 1);
+        try (Writer writer = store.writer(client)) {
+            round(writer);
+            returnToCopy();
+            send("kept", 5);
+
+            round(writer);
+            renew(writer);
+            final BackupDescription mended = round(writer);
+
+            assertEquals(List.of(), mended.behind());
+            assertEquals(5, restored(mended, "kept"));
+        }
+    }
+
+    @Test
+    void shouldContinueAfterAFailover() throws InterruptedException {
+        try (Cluster large = new Cluster(root.resolve("large"), 3);
+                Writer writer = store.writer(large)) {
+            large.admin()
+                    .createTopic(NewTopic.builder("events")
+                            .assignment(List.of(List.of(2, 3, 1)))
+                            .build());
+            large.fill("events", "a", 30);
+            round(writer);
+            large.brokers.stop(2);
+            large.fill("events", "b", 30);
+
+            assertEquals(List.of(), round(writer).behind());
+            assertFalse(renew(writer));
         }
     }
 
