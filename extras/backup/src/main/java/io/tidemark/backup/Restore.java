@@ -21,9 +21,12 @@ import org.jspecify.annotations.Nullable;
  * Restore.builder("s3://bucket/shop").topic("orders").plan(client).run();
  * }</pre>
  *
- * <p>A restore writes only to a topic that is missing, has never had a record, or is its own unfinished work. It does
- * not change the backup, whose writer may keep running. If it is interrupted, the same request continues it from the
- * same restore point. The offsets of the group {@code tidemark-restore} mark the unfinished topics.
+ * <p>A restore writes only to a topic that is missing, has never had a record, or is its own unfinished work. It changes
+ * no restore point, and the backup's writer may keep running. If it is interrupted, the same request continues it from
+ * the same restore point. The offsets of the group {@code tidemark-restore} mark the unfinished topics.
+ *
+ * <p>A restore of all topics into another cluster stores at the location which cluster it continues. Once the new
+ * cluster has a complete point there, later restores take its backup, and use the former one for earlier times.
  *
  * <p>Aborted records and transaction markers become offsets without a record. Restored records belong to no producer or
  * transaction. They keep their timestamps, whose type is then {@code CreateTime}.
@@ -79,12 +82,15 @@ public final class Restore {
         return new Builder(BackupStore.normalize(location));
     }
 
-    /** Returns the id of the cluster whose backup is restored. */
+    /**
+     * Returns the id of the cluster whose backup is restored. If some topics come from a former cluster, {@link #notes}
+     * names that one. The id is empty if there are no topics.
+     */
     public String clusterId() {
         return plan.clusterId();
     }
 
-    /** Returns the topics, sorted by their name in the backup. */
+    /** Returns the topics, sorted by their name in the backup. Only with {@link Builder#ifEmpty} can there be none. */
     public List<Topic> topics() {
         return plan.topics();
     }
@@ -118,7 +124,7 @@ public final class Restore {
      *     two minutes, or the thread is interrupted
      */
     public Result run() {
-        return new RestoreRun(client, plan, progress).run();
+        return topics().isEmpty() ? new Result(0, List.of()) : new RestoreRun(client, plan, progress).run();
     }
 
     /** Describes a restore. Not thread-safe. */
@@ -129,6 +135,7 @@ public final class Restore {
         private String cluster = "";
         private boolean skipsGroups;
         private boolean acceptsLoss;
+        private boolean isOnlyIfEmpty;
         private RemoteLog.Progress progress = (doneBytes, totalBytes) -> {};
 
         private Builder(String location) {
@@ -163,7 +170,8 @@ public final class Restore {
         }
 
         /**
-         * Chooses the backup of one cluster. That is needed only if several have records of the topics.
+         * Chooses the backup of one cluster. That is needed only if several have records of the topics, and none of
+         * them has replaced the others by a restore.
          *
          * @param id the cluster id, or a prefix that only it has
          */
@@ -187,6 +195,26 @@ public final class Restore {
             return this;
         }
 
+        /**
+         * Restores only a cluster that is empty, so that a service can run this at each start, before it uses the
+         * cluster. Empty means that no topic has ever had a record, or that this restore is unfinished.
+         *
+         * <ul>
+         *   <li>If a topic has had a record, the plan has no topics, and the store is not contacted.
+         *   <li>If the location has no backup, or one without records, the plan has no topics, and a warning is logged.
+         *       A cluster that has deleted all its topics is not restored either.
+         *   <li>If the store cannot be read, or the backup is damaged or ambiguous, the plan fails.
+         *   <li>If the former cluster's writer was not closed, the plan waits until that has been silent for one and a
+         *       half intervals and 10 seconds. It fails if the writer still runs after two intervals and a minute. The
+         *       wait for a writer takes at most 5 minutes.
+         *   <li>A run that has restored the cluster logs a warning with the time of the point.
+         * </ul>
+         */
+        public Builder ifEmpty() {
+            isOnlyIfEmpty = true;
+            return this;
+        }
+
         /** Sets what receives the progress of {@link Restore#run}, on the calling thread. */
         public Builder onProgress(RemoteLog.Progress listener) {
             progress = Objects.requireNonNull(listener, "listener");
@@ -202,8 +230,8 @@ public final class Restore {
          * @throws io.tidemark.client.TidemarkException if the cluster cannot be reached
          */
         public Restore plan(Client client) {
-            final RestoreRequest request =
-                    new RestoreRequest(location, Map.copyOf(targets), until, cluster, skipsGroups, acceptsLoss);
+            final RestoreRequest request = new RestoreRequest(
+                    location, Map.copyOf(targets), until, cluster, skipsGroups, acceptsLoss, isOnlyIfEmpty);
             return new Restore(client, RestorePlan.of(Objects.requireNonNull(client, "client"), request), progress);
         }
     }

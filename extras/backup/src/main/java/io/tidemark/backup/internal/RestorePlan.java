@@ -16,24 +16,27 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The topics and offsets that a request restores, after a check that this overwrites nothing. */
 public final class RestorePlan {
     private final RestoreRequest request;
-    private final Selection selection;
+    private final String targetId;
+    /** Sorted by name. Empty if there is nothing to do. */
+    private final List<Selection.Pick> picks = new ArrayList<>();
     /** The marks of this request, by target. */
     private final Map<String, RestoreMark> marks;
 
     private final Map<String, Map<TopicPartition, OffsetAndMetadata>> offsets = new TreeMap<>();
-    private final List<String> notes;
+    private final List<String> notes = new ArrayList<>();
+    private final List<Origin.Ancestor> ancestors = new ArrayList<>();
+    private String clusterId = "";
 
-    private RestorePlan(RestoreRequest request, Selection selection, Map<String, RestoreMark> marks) {
+    private RestorePlan(RestoreRequest request, String targetId, Map<String, RestoreMark> marks) {
         this.request = request;
-        this.selection = selection;
+        this.targetId = targetId;
         this.marks = marks;
-        this.notes = new ArrayList<>(selection.notes());
-        selection.picks().stream().filter(this::hasGroups).forEach(pick -> addOffsets(pick.topic()));
     }
 
     public static RestorePlan of(Client client, RestoreRequest request) {
@@ -46,12 +49,34 @@ public final class RestorePlan {
                         || !entry.getValue()
                                 .options()
                                 .equals(request.optionsFor(sources.getOrDefault(entry.getKey(), ""))));
-        try (BackupStore store = BackupStore.open(request.location())) {
-            final RestorePlan plan = new RestorePlan(request, Selection.find(store, request, own), own);
-            plan.checkTopics(client, all);
-            plan.checkGroups(client.admin());
+        final RestorePlan plan =
+                new RestorePlan(request, client.admin().describeCluster().clusterId(), own);
+        if (request.isOnlyIfEmpty() && own.isEmpty() && IfEmpty.isUsed(client, request, all)) {
             return plan;
         }
+        try (BackupStore store = BackupStore.open(request.location())) {
+            final History history = request.isOnlyIfEmpty()
+                    ? IfEmpty.historyToRestore(store, request, plan.targetId, !own.isEmpty())
+                    : new History(store, store.requireClusters(request.cluster()), false);
+            if (history != null) {
+                plan.choose(history);
+                plan.checkTopics(client, all);
+                plan.checkGroups(client.admin());
+            }
+            return plan;
+        } catch (BackupException e) {
+            throw request.isOnlyIfEmpty() ? IfEmpty.explained(request, e) : e;
+        }
+    }
+
+    private void choose(History history) {
+        final Choice choice = new Choice(history, request, marks, targetId);
+        final Choice.Offer offer = choice.make();
+        clusterId = offer.parts().get(0).clusterId();
+        picks.addAll(offer.picks());
+        notes.addAll(offer.notes());
+        ancestors.addAll(choice.ancestorsAfter(offer));
+        picks.stream().filter(this::hasGroups).forEach(pick -> addOffsets(pick.topic()));
     }
 
     private boolean hasGroups(Selection.Pick pick) {
@@ -142,7 +167,22 @@ public final class RestorePlan {
     }
 
     List<Selection.Pick> picks() {
-        return selection.picks();
+        return picks;
+    }
+
+    /** Returns the topics by the cluster whose journal has them. */
+    Map<String, List<Selection.Pick>> picksByCluster() {
+        return picks.stream().collect(Collectors.groupingBy(Selection.Pick::clusterId));
+    }
+
+    /** Returns the id of the cluster that is restored into. */
+    String targetId() {
+        return targetId;
+    }
+
+    /** Returns what that cluster's origin is to name, or nothing if it continues no other cluster. */
+    List<Origin.Ancestor> ancestors() {
+        return ancestors;
     }
 
     /** Returns the offsets to commit, by group. */
@@ -152,13 +192,13 @@ public final class RestorePlan {
 
     RestoreMark markOf(Selection.Pick pick) {
         return new RestoreMark(
-                clusterId(),
+                pick.clusterId(),
                 pick.point().offset(),
                 request.optionsFor(pick.topic().name()));
     }
 
     public String clusterId() {
-        return selection.clusterId();
+        return clusterId;
     }
 
     public List<Restore.Topic> topics() {

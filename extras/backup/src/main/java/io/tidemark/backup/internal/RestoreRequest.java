@@ -17,7 +17,8 @@ public record RestoreRequest(
         @Nullable Instant until,
         String cluster,
         boolean skipsGroups,
-        boolean acceptsLoss) {
+        boolean acceptsLoss,
+        boolean isOnlyIfEmpty) {
     /** Returns the options that select a topic. A repeated request has the same text. */
     String optionsFor(String topic) {
         return (targets.isEmpty() ? "all topics" : "--topic " + topic)

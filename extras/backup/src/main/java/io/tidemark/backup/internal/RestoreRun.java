@@ -15,13 +15,18 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.BatchSizeLimit;
 import io.tidemark.wire.ErrorCode;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Carries a plan out. Each step can be repeated, and the marks stay until the last one is done. Single use. */
 public final class RestoreRun implements ChunkScan.Sink {
+    private static final Logger LOG = LoggerFactory.getLogger(RestoreRun.class);
+    private static final int LOST_MAX = 1_000;
     private static final int REPORT_BYTES = 1 << 20;
     private static final int GROWN_REPLICAS = 3;
 
@@ -54,33 +59,63 @@ public final class RestoreRun implements ChunkScan.Sink {
     }
 
     public Restore.Result run() {
+        final RestoreRequest request = plan.request();
+        final Restore.Result result;
         try (targets;
                 loader;
-                BackupStore store = BackupStore.open(plan.request().location());
-                JournalReader reader = new JournalReader(store, plan.clusterId())) {
-            final Map<TopicPartition, OffsetAndMetadata> marks = new HashMap<>();
-            final Map<String, RestoreMark> earlier = RestoreMark.readAll(admin);
-            final ChunkScan scan = new ChunkScan(this);
-            final int brokers = admin.describeCluster().brokers().size();
-            long fromOffset = Long.MAX_VALUE;
-            long toOffset = 0;
-            for (Selection.Pick pick : plan.picks()) {
-                prepare(pick, brokers, plan.markOf(pick).equals(earlier.get(pick.target())));
-                marks.put(
-                        new TopicPartition(pick.target(), 0), plan.markOf(pick).toOffset());
-                scan.add(pick.point(), pick.topic());
-                fromOffset = Math.min(fromOffset, pick.topic().firstNeeded());
-                toOffset = Math.max(toOffset, pick.point().offset());
+                BackupStore store = BackupStore.open(request.location())) {
+            result = restore(store);
+        } catch (BackupException e) {
+            throw request.isOnlyIfEmpty() ? IfEmpty.explained(request, e) : e;
+        }
+        if (request.isOnlyIfEmpty()) {
+            IfEmpty.warnOfRestore(plan);
+        }
+        return result;
+    }
+
+    private Restore.Result restore(BackupStore store) {
+        final Map<TopicPartition, OffsetAndMetadata> marks = new HashMap<>();
+        final Map<String, RestoreMark> earlier = RestoreMark.readAll(admin);
+        final int brokers = admin.describeCluster().brokers().size();
+        for (Selection.Pick pick : plan.picks()) {
+            prepare(pick, brokers, plan.markOf(pick).equals(earlier.get(pick.target())));
+            marks.put(new TopicPartition(pick.target(), 0), plan.markOf(pick).toOffset());
+        }
+        admin.alterConsumerGroupOffsets(RestoreMark.GROUP, marks);
+        final List<Gap> lost = new ArrayList<>();
+        plan.picksByCluster().forEach((clusterId, picks) -> {
+            try (JournalReader reader = new JournalReader(store, clusterId)) {
+                lost.addAll(new NeededChunks(reader, picks).scan(this));
             }
-            admin.alterConsumerGroupOffsets(RestoreMark.GROUP, marks);
-            reader.forEach(fromOffset, toOffset, scan);
-            scan.finish();
-            final long records = loader.finish();
-            plan.picks().forEach(this::complete);
-            plan.offsets().forEach(this::commit);
-            admin.deleteConsumerGroupOffsets(RestoreMark.GROUP, marks.keySet());
-            progress.update(totalBytes, totalBytes);
-            return new Restore.Result(records, scan.lost());
+        });
+        final long records = loader.finish();
+        plan.picks().forEach(this::complete);
+        plan.offsets().forEach(this::commit);
+        if (!plan.ancestors().isEmpty()) {
+            storeOrigin(store);
+        }
+        admin.deleteConsumerGroupOffsets(RestoreMark.GROUP, marks.keySet());
+        progress.update(totalBytes, totalBytes);
+        return new Restore.Result(records, lost.stream().limit(LOST_MAX).toList());
+    }
+
+    /** A restore needs no right to write to the location. */
+    private void storeOrigin(BackupStore store) {
+        final Origins origins = new Origins(store);
+        try {
+            origins.add(plan.targetId(), new Origin(System.currentTimeMillis(), plan.ancestors(), null));
+        } catch (BackupException e) {
+            LOG.warn(
+                    "the restore cannot store which cluster it continues, so if this cluster gets a backup at the same"
+                            + " location, later restores will ask for --cluster: {}",
+                    LogText.escapeWhole(String.valueOf(e.getMessage())));
+            return;
+        }
+        try {
+            origins.trim();
+        } catch (BackupException e) {
+            LOG.debug("the origins of earlier restores cannot be deleted: location={}", store.location(), e);
         }
     }
 

@@ -5,20 +5,19 @@ import io.tidemark.backup.BackupException;
 import io.tidemark.text.LogText;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** What one cluster's journal offers for a request. */
 final class Selection {
     private static final int NAMES_SHOWN = 10;
 
-    /** A topic of a point, and its name in the cluster. */
-    record Pick(Point point, TopicBackup topic, String target) {}
+    /** A topic of a point in a cluster's journal, and its name in the cluster that is restored. */
+    record Pick(String clusterId, Point point, TopicBackup topic, String target) {}
 
     private final String clusterId;
     private final RestoreRequest request;
@@ -35,48 +34,19 @@ final class Selection {
         this.marks = marks;
     }
 
-    /** Finds the one journal that has the topics. {@code marks} are those of this request, by target. */
-    static Selection find(BackupStore store, RestoreRequest request, Map<String, RestoreMark> marks) {
-        final List<String> all = store.requireClusters();
-        final String prefix =
-                marks.values().stream().map(RestoreMark::clusterId).findAny().orElse(request.cluster());
-        final List<Selection> searched = new ArrayList<>();
-        for (String clusterId : all) {
-            if (clusterId.startsWith(prefix)) {
-                try (JournalReader reader = new JournalReader(store, clusterId)) {
-                    searched.add(new Selection(clusterId, request, marks).search(reader));
-                }
-            }
-        }
-        if (searched.isEmpty()) {
-            throw new BackupException(
-                    "the location has no backup of that cluster: location=" + store.location() + ", cluster="
-                            + LogText.escape(prefix) + ", clusters=" + shorten(all) + "; "
-                            + (marks.isEmpty()
-                                    ? "choose one of them"
-                                    : "delete the unfinished topics " + marks.keySet()),
-                    null);
-        }
-        // The applications of a new cluster may have created the topics before the restore.
-        final boolean anyHasRecords = searched.stream().anyMatch(Selection::hasRecords);
-        final List<Selection> offers = searched.stream()
-                .filter(each -> anyHasRecords ? each.hasRecords() : !each.picks.isEmpty())
-                .toList();
-        if (offers.size() == 1) {
-            return offers.get(0);
-        }
-        throw new BackupException(
-                offers.isEmpty()
-                        ? "the backup at " + store.location() + " lacks what was asked for: " + summarize(searched)
-                        : "the backups of several clusters have the topics: " + summarize(offers)
-                                + "; choose one with --cluster",
-                null);
-    }
-
-    private static String summarize(List<Selection> selections) {
-        return selections.stream()
-                .map(each -> "cluster " + each.clusterId + " " + each.summary)
-                .collect(Collectors.joining("; "));
+    /**
+     * Searches a journal.
+     *
+     * @param targets those of the request that this journal is to serve
+     * @param marks those of this request, by target
+     */
+    static Selection search(
+            JournalReader reader,
+            String clusterId,
+            RestoreRequest request,
+            Map<String, String> targets,
+            Map<String, RestoreMark> marks) {
+        return new Selection(clusterId, request, marks).search(reader, targets);
     }
 
     static String shorten(List<String> names) {
@@ -89,7 +59,7 @@ final class Selection {
         return clusterId;
     }
 
-    /** Returns the topics, sorted by name. */
+    /** Returns the topics, or none unless all were found. */
     List<Pick> picks() {
         return picks;
     }
@@ -98,29 +68,27 @@ final class Selection {
         return notes;
     }
 
-    private boolean hasRecords() {
-        return picks.stream().anyMatch(pick -> pick.topic.extent() > 0);
+    String summary() {
+        return summary;
     }
 
-    private Selection search(JournalReader reader) {
+    private Selection search(JournalReader reader, Map<String, String> targets) {
         final Point last = reader.last(true);
         if (last == null) {
             summary = "has no restore point that can be read";
             return this;
         }
         final BackupDescription backup = reader.describe(last);
-        final Point point = request.targets().isEmpty() && !marks.isEmpty()
-                ? reader.at(marks.values().iterator().next().point())
-                : PointTimes.at(reader, request.untilMs(), request.acceptsLoss());
+        final Point point = pointOf(reader, last);
         if (point == null) {
             summary = "has restore points only from " + backup.firstPoint() + " to " + backup.lastPoint();
             return this;
         }
         points.put(point.offset(), point);
         summary = "has points up to " + backup.lastPoint();
-        if (request.targets().isEmpty()) {
+        if (targets.isEmpty()) {
             pickAll(point);
-        } else if (!new TreeMap<>(request.targets())
+        } else if (!new TreeMap<>(targets)
                 .entrySet().stream().allMatch(entry -> pick(reader, point, entry.getKey(), entry.getValue()))) {
             picks.clear();
         }
@@ -132,12 +100,21 @@ final class Selection {
             notes.add("at this point, a restore of " + shorten(unfinished) + " was unfinished, so their records,"
                     + " settings and groups may be incomplete");
         }
-        picks.sort(Comparator.comparing(pick -> pick.topic.name()));
         return this;
     }
 
+    private @Nullable Point pointOf(JournalReader reader, Point lastReadable) {
+        if (request.targets().isEmpty() && !marks.isEmpty()) {
+            return reader.at(marks.values().iterator().next().point());
+        }
+        if (request.until() != null) {
+            return PointTimes.at(reader, request.untilMs(), request.acceptsLoss());
+        }
+        return request.acceptsLoss() ? lastReadable : reader.last(false);
+    }
+
     private void pickAll(Point point) {
-        point.topics().forEach(topic -> picks.add(new Pick(point, topic, topic.name())));
+        point.topics().forEach(topic -> picks.add(new Pick(clusterId, point, topic, topic.name())));
         // A topic of the same name may be a new one instead of the restored one.
         final List<String> names = point.deleted().stream()
                 .filter(earlier -> Stream.ofNullable(point.topic(earlier.name()))
@@ -177,7 +154,7 @@ final class Selection {
                     + (notes.isEmpty() ? ", but has " + shorten(namesIn(point)) : "; " + String.join("; ", notes));
             return false;
         }
-        picks.add(new Pick(chosen, topic, target));
+        picks.add(new Pick(clusterId, chosen, topic, target));
         return true;
     }
 

@@ -13,6 +13,7 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +51,22 @@ final class Targets implements AutoCloseable {
                 .readBarrier(topic.partitions().stream()
                         .map(partition -> new TopicPartition(topic.name(), partition.partition()))
                         .toList());
+    }
+
+    /** Returns whether any partition has had a record. One that is offline matters only if no other has. */
+    boolean haveHadRecords(List<TopicDescription> topics) {
+        final List<TopicPartition> led = topics.stream()
+                .flatMap(topic -> topic.partitions().stream()
+                        .filter(partition -> partition.leader() >= 0)
+                        .map(partition -> new TopicPartition(topic.name(), partition.partition())))
+                .toList();
+        // Unlike a barrier, a high watermark needs no min ISR, but it may be stale.
+        return (!led.isEmpty() && anyAboveZero(reader.consumer().endOffsets(led)))
+                || topics.stream().anyMatch(topic -> anyAboveZero(ends(topic)));
+    }
+
+    private static boolean anyAboveZero(Map<TopicPartition, Long> ends) {
+        return ends.values().stream().anyMatch(end -> end > 0);
     }
 
     CompletableFuture<PreparedAppendCall.Outcome> append(TopicPartition name, UUID topicId, RecordBatch batch) {

@@ -165,7 +165,9 @@ class RestoreChoiceTest extends OneBroker {
             }
         }
 
-        assertRejected(store.restore().topic("orders", "copy"), "choose one with --cluster");
+        assertEquals(
+                old.clusterId(),
+                store.restore().topic("orders", "copy").plan(cluster.client()).clusterId());
         assertRejected(store.restore().cluster("x"), old.clusterId());
         assertEquals(
                 old.clusterId(),
