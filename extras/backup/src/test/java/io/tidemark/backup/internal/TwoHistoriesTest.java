@@ -60,7 +60,9 @@ class TwoHistoriesTest extends OneBroker {
     /** Leaves a copy with three records, and a running cluster with six. */
     private void startAndCopy() throws IOException {
         startOn("data");
-        client.admin().createTopic("events", 1, 1);
+        try (Client application = broker.client()) {
+            application.admin().createTopic("events", 1, 1);
+        }
         send("early", 3);
         broker.close();
         for (Path file : Store.files(root.resolve("data"))) {
