@@ -38,7 +38,7 @@ public final class Writer implements AutoCloseable {
         this.journal = journal;
         this.point = point;
         this.rounds = new Rounds(client, journal, point, settings);
-        this.registration = new Registration(store, clusterId);
+        this.registration = new Registration(store, clusterId, settings::nowMs);
     }
 
     /** Fences the previous writer, and continues from the last point that can be read. */
@@ -148,6 +148,7 @@ public final class Writer implements AutoCloseable {
         rounds.catchUp(deadlineNs);
         journal.appendPoint(point, point.nextTimeMs(settings.clock(), journal.endOffset()));
         journal.upload();
+        registration.afterPoint(point);
         try (JournalReader reader = new JournalReader(store, clusterId)) {
             final BackupDescription description = reader.describe(point);
             settings.onPoint().accept(description);
