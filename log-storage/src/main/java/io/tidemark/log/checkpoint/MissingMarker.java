@@ -53,11 +53,11 @@ public final class MissingMarker {
             }
         } catch (final IOException e) {
             // The log is rejected all the same, by this process at least.
-            return new CorruptLogException(problem, e);
+            return new UnadvisedCorruption(problem, "", e);
         }
         // A dry run writes no marker.
         final String advice = "; restore them, or to continue with the remaining data, delete " + path;
-        return new CorruptLogException(fileSystem.exists(path) ? problem + advice : problem);
+        return fileSystem.exists(path) ? new CorruptLogException(problem + advice) : new UnadvisedCorruption(problem);
     }
 
     /** Removes the marker durably: the files are back. */

@@ -1,6 +1,5 @@
 package io.tidemark.log.checkpoint;
 
-import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.io.FileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,6 +45,6 @@ public record TruncationMarker(long endOffset, int sizeBytes) {
                 return new TruncationMarker(end, (int) size);
             }
         }
-        throw new CorruptLogException("truncation marker is corrupt: file=" + path);
+        throw new UnadvisedCorruption("truncation marker is corrupt: file=" + path);
     }
 }

@@ -6,6 +6,7 @@ import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.checkpoint.SegmentVersions;
 import io.tidemark.log.checkpoint.SegmentVersions.Version;
 import io.tidemark.log.checkpoint.SegmentsHash;
+import io.tidemark.log.checkpoint.UnadvisedCorruption;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
@@ -146,7 +147,7 @@ final class LiveCopy {
     }
 
     private static CorruptLogException mixed(FoundSegment segment, String problem) {
-        return new CorruptLogException(
+        return new UnadvisedCorruption(
                 "compaction replaced segments while they were copied: file=" + segment.path + ", problem=" + problem);
     }
 

@@ -6,6 +6,7 @@ import io.tidemark.log.checkpoint.EpochHistory;
 import io.tidemark.log.checkpoint.LeaderEpochs;
 import io.tidemark.log.checkpoint.SegmentsHash;
 import io.tidemark.log.checkpoint.TruncationMarker;
+import io.tidemark.log.checkpoint.UnadvisedCorruption;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
@@ -156,7 +157,7 @@ public final class LogRecovery {
     }
 
     private CorruptLogException missing(long fromOffset, long nextOffset) {
-        return new CorruptLogException("flushed records are missing: directory=" + logDir.directory() + ", fromOffset="
+        return new UnadvisedCorruption("flushed records are missing: directory=" + logDir.directory() + ", fromOffset="
                 + fromOffset + ", nextOffset=" + nextOffset);
     }
 
@@ -171,7 +172,7 @@ public final class LogRecovery {
             cleanup.cancel(segment.path);
             final long size = fileSystem.sizeOf(segment.path);
             if (size > Integer.MAX_VALUE) {
-                throw new CorruptLogException(
+                throw new UnadvisedCorruption(
                         "segment file is larger than any segment: file=" + segment.path + ", sizeBytes=" + size);
             }
             segment.size = (int) size;
@@ -179,7 +180,7 @@ public final class LogRecovery {
             if (mark != null) {
                 final long nextBase = i + 1 < found.size() ? found.get(i + 1).baseOffset : Long.MAX_VALUE;
                 if (evidence.isStale(mark, size, nextBase)) {
-                    throw new CorruptLogException("truncation marker would remove flushed records: file="
+                    throw new UnadvisedCorruption("truncation marker would remove flushed records: file="
                             + segment.markPath() + ", endOffset=" + mark.endOffset() + ", expectedBytes="
                             + mark.sizeBytes() + ", sizeBytes=" + size);
                 }

@@ -3,12 +3,12 @@ package io.tidemark.log.recovery;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.checkpoint.LeaderEpochs;
 import io.tidemark.log.checkpoint.SegmentGaps;
+import io.tidemark.log.checkpoint.UnadvisedCorruption;
 import io.tidemark.log.format.BatchDefect;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
-import io.tidemark.log.io.internal.Advised;
 import io.tidemark.log.segment.BatchScanner;
 import io.tidemark.log.segment.FlushedPrefix;
 import io.tidemark.log.segment.IndexBuilder;
@@ -248,24 +248,11 @@ final class TailScan {
     }
 
     private CorruptLogException corruption(String kind, FoundSegment segment, long position, String what) {
-        return new Untruncated(kind + ": file=" + segment.path + ", position=" + position + ", offset=" + endOffset
-                + ", recoveryPoint=" + evidence.flushedOffset() + ", problem=" + what);
-    }
-
-    private static final class Untruncated extends CorruptLogException implements Advised {
-        private static final long serialVersionUID = 1L;
-
-        private final String problem;
-
-        Untruncated(String problem) {
-            super(problem + "; nothing was truncated");
-            this.problem = problem;
-        }
-
-        @Override
-        public String problem() {
-            return problem;
-        }
+        return new UnadvisedCorruption(
+                kind + ": file=" + segment.path + ", position=" + position + ", offset=" + endOffset
+                        + ", recoveryPoint=" + evidence.flushedOffset() + ", problem=" + what,
+                "; nothing was truncated",
+                null);
     }
 
     /** Whether an intact batch continues the log, except for the epoch of its predecessor, which has no checksum. */

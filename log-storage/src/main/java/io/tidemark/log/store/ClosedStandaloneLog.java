@@ -9,6 +9,7 @@ import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.MissingMarker;
 import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.SmallFile;
+import io.tidemark.log.checkpoint.UnadvisedCorruption;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.ArchiveFill;
 import io.tidemark.log.integrity.Findings;
@@ -149,7 +150,7 @@ final class ClosedStandaloneLog extends ClosedLog {
         final LogRecovery recovery = new LogRecovery(logDir, cleanup, evidence);
         final long sizeBytes = recovery.findSegments();
         if (sizeBytes < evidence.closedSizeBytes()) {
-            throw new CorruptLogException(
+            throw new UnadvisedCorruption(
                     MissingMarker.describe(logDir.directory(), sizeBytes, evidence.closedSizeBytes()));
         }
         recovery.check();
