@@ -116,6 +116,7 @@ class TwoHistoriesTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
     void shouldCopyAgainIfTheEpochIsLowerWhileTheWriterRuns() throws IOException, InterruptedException {
         startAndCopy();
         for (int restart = 0; restart < 2; restart++) {
@@ -138,6 +139,7 @@ class TwoHistoriesTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
     void shouldContinueAfterAFailover() throws InterruptedException {
         try (Cluster large = new Cluster(root.resolve("large"), 3);
                 Writer writer = store.writer(large)) {
@@ -219,6 +221,7 @@ class TwoHistoriesTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
     void shouldWriteNoPointOfAnotherClusterAtTheSameAddress() throws InterruptedException {
         startOn("data");
         client.close();

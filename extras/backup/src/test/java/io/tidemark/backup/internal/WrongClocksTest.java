@@ -93,6 +93,7 @@ class WrongClocksTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
     void shouldFailIfEitherClockMayHaveBeenWrong() throws InterruptedException {
         final List<Instant> times = runOn(-9, -5, -6, -2);
 
@@ -118,6 +119,7 @@ class WrongClocksTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
     void shouldContinueAfterAFirstRunThatIsAhead() throws InterruptedException {
         cluster.fill("orders", "a", 1);
         final List<Instant> times = runOn(30, -20, -19);
@@ -134,6 +136,7 @@ class WrongClocksTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
     void shouldKeepThePointsOfALongFirstRunThatIsBehind() throws InterruptedException {
         final RunClock clock = new RunClock(ofDays(-45));
         final Instant first;
