@@ -41,7 +41,7 @@ final class Rounds {
 
     private BooleanSupplier mustEnd = () -> false;
     private boolean hasSeenTransactions;
-    /** Whether the next point omits the partitions that the cluster does not list. A broker's fault can hide one too. */
+    /** Whether the next point omits unlisted partitions. That needs a reason, because a fault can hide one too. */
     private boolean dropsUnlisted;
 
     Rounds(Client client, Journal journal, Point point, WriterSettings settings) {
