@@ -18,8 +18,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.BlockingQueue;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -32,7 +30,8 @@ import picocli.CommandLine.Option;
             "Backs up the topics and the groups' offsets of a running cluster, until it is stopped.",
             "Continues the cluster's backup at the location, and takes it over from any other writer. Prints a line "
                     + "for each restore point. After the first, it outlasts failures of the store and the cluster, "
-                    + "and logs a warning for them.",
+                    + "and logs a warning for them. If a new cluster replaces a lost one, it continues with the new "
+                    + "one. On SIGTERM it makes a last point, if that takes at most 4 seconds.",
             "With --once, exit code 1 when the backup lacks something that was committed before the command began."
         })
 final class BackupRunCommand extends LocationCommand {
@@ -64,7 +63,8 @@ final class BackupRunCommand extends LocationCommand {
     @Option(
             names = "--exclude",
             paramLabel = "REGEX",
-            description = "Leave out the topics whose whole name matches. May be repeated.")
+            description = "Leave out the topics whose whole name matches, and such groups if they may no longer be "
+                    + "described. May be repeated.")
     private List<String> excluded = new ArrayList<>();
 
     @Option(
@@ -82,16 +82,18 @@ final class BackupRunCommand extends LocationCommand {
     @Override
     public Integer call() throws InterruptedException {
         Instant start = Machine.now();
-        Backup.Builder first = checked(() -> builder(full)).onProgress(new ProgressLines(err(), "copied"));
+        Backup.Builder single = checked(() -> builder(full));
         // A signal lets the writer give up its lease and delete its local files.
-        try (Shutdown shutdown = Shutdown.interrupting(SHUTDOWN_GRACE);
-                Client client = cluster.connect()) {
+        try (Shutdown shutdown = Shutdown.interrupting(SHUTDOWN_GRACE)) {
             try {
                 if (once) {
-                    report(first.runOnce(client), start);
+                    try (Client client = cluster.connect()) {
+                        report(withProgress(single).runOnce(client), start);
+                    }
                 } else {
-                    boolean isDone = tryFirst(first.onPoint(this::printPoint), client);
-                    runUntilStopped(builder(full && !isDone).onPoint(this::printPoint), client);
+                    for (boolean copiesAgain = full; !shutdown.isRequested(); copiesAgain = false) {
+                        runUntilStoppedOrReplaced(copiesAgain, shutdown);
+                    }
                 }
             } catch (InterruptedException | RuntimeException e) {
                 if (!shutdown.isRequested()) {
@@ -100,6 +102,10 @@ final class BackupRunCommand extends LocationCommand {
             }
         }
         return 0;
+    }
+
+    private Backup.Builder withProgress(Backup.Builder builder) {
+        return builder.onProgress(new ProgressLines(err(), "copied"));
     }
 
     private Backup.Builder builder(boolean copiesAgain) {
@@ -146,16 +152,32 @@ final class BackupRunCommand extends LocationCommand {
         return false;
     }
 
-    private static void runUntilStopped(Backup.Builder builder, Client client) throws InterruptedException {
-        BlockingQueue<ClientClosedException> failures = new ArrayBlockingQueue<>(1);
-        client.onFailure(failures::add);
-        Backup backup = builder.start(client);
-        try (backup) {
-            ClientClosedException failure = failures.take();
-            throw new CommandFailure(
-                    "the backup has stopped, because its client has failed: cause=" + failure.getCause()
-                            + "; start it again",
-                    failure);
+    /** A client stays bound to its cluster, so each cluster gets a new one. */
+    private void runUntilStoppedOrReplaced(boolean copiesAgain, Shutdown shutdown) throws InterruptedException {
+        try (Client client = cluster.connect();
+                ClusterWatch watch = new ClusterWatch(cluster, client)) {
+            Backup backup = start(client, copiesAgain, shutdown);
+            try (backup) {
+                if (!shutdown.isRequested()) {
+                    watch.awaitReplacement();
+                    err().println("the cluster does not reply, and another has taken its place; the backup continues"
+                            + " with that one: formerCluster=" + watch.clusterId());
+                }
+            }
+        }
+    }
+
+    private Backup start(Client client, boolean copiesAgain, Shutdown shutdown) throws InterruptedException {
+        try {
+            boolean isDone = tryFirst(withProgress(builder(copiesAgain)).onPoint(this::printPoint), client);
+            return builder(copiesAgain && !isDone).onPoint(this::printPoint).start(client);
+        } catch (InterruptedException | RuntimeException e) {
+            if (!shutdown.isRequested()) {
+                throw e;
+            }
+            // A signal during the first run leads to a last point too.
+            var unused = Thread.interrupted();
+            return builder(false).onPoint(this::printPoint).start(client);
         }
     }
 

@@ -1,0 +1,144 @@
+package io.tidemark.tools.backup;
+
+import static io.tidemark.testing.TestDeadline.DEADLINE;
+import static io.tidemark.testing.TestDeadline.await;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tidemark.backup.Backup;
+import io.tidemark.backup.Restore;
+import io.tidemark.broker.Broker;
+import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.Client;
+import io.tidemark.client.Producer;
+import io.tidemark.coordination.fixture.Ports;
+import io.tidemark.tools.Tidemark;
+import io.tidemark.tools.system.ChildProcess;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs {@code backup run} as a service, while its cluster stops or is replaced. */
+@Tag("slow")
+final class BackupServiceTest {
+    private final int port = Ports.findFree();
+
+    @TempDir
+    Path directory;
+
+    private String location;
+    private Broker broker;
+    private Client client;
+    private ChildProcess service;
+
+    @BeforeEach
+    void start() {
+        location = directory.resolve("backup").toString();
+        startBroker("first");
+        client.admin().createTopic("orders", 1, 1);
+        send();
+    }
+
+    @AfterEach
+    void stop() {
+        service.kill();
+        assertTrue(service.awaitEnd(DEADLINE));
+        broker.close();
+    }
+
+    private void startBroker(String disk) {
+        broker = Broker.start(BrokerConfig.builder()
+                .brokerId(1)
+                .port(port)
+                .dataDirectory(directory.resolve(disk))
+                .coordination("local:")
+                .build());
+        client = broker.client();
+    }
+
+    private void startService(String interval) {
+        List<String> arguments = List.of(
+                "backup",
+                "run",
+                location,
+                "--interval=" + interval,
+                "--work-dir=" + directory.resolve("work"),
+                "--brokers=" + broker.address());
+        service = ChildProcess.start(new ChildProcess.Command(
+                "service", Tidemark.class, List.of("-Xmx128m"), arguments, directory.resolve("service.log")));
+        service.awaitLine("point", DEADLINE);
+    }
+
+    private void send() {
+        try (Producer producer = client.producer()) {
+            producer.send("orders", null, new byte[1]).join();
+        }
+    }
+
+    private void awaitPoint() {
+        Instant now = Instant.now();
+        String id = client.admin().describeCluster().clusterId();
+        await("a point of " + id, () -> {
+            assertTrue(service.isAlive(), service::tail);
+            return Backup.describe(location).stream()
+                    .anyMatch(backup -> backup.clusterId().equals(id)
+                            && backup.completeUpTo() != null
+                            && backup.completeUpTo().isAfter(now));
+        });
+    }
+
+    private long recordsInBackup() {
+        return Restore.builder(location)
+                .topic("orders", "copy")
+                .plan(client)
+                .run()
+                .records();
+    }
+
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it has no SIGTERM")
+    void shouldMakeALastPointOnSigterm() {
+        startService("1h");
+        send();
+
+        service.terminate();
+
+        assertTrue(service.awaitEnd(DEADLINE), service::tail);
+        assertEquals(2, recordsInBackup(), service::tail);
+        assertFalse(service.tail().contains("WARN"), service::tail);
+    }
+
+    @Test
+    void shouldContinueWithTheClusterThatReplacesALostOne() {
+        startService("200ms");
+        broker.close();
+        startBroker("second");
+        Restore.builder(location).plan(client).run();
+        send();
+
+        awaitPoint();
+
+        assertEquals(2, recordsInBackup(), service::tail);
+    }
+
+    @Test
+    @Tag("long")
+    void shouldOutlastAnOutage() {
+        startService("200ms");
+        broker.close();
+        await("a timeout", () -> service.tail().contains("tries again"));
+
+        startBroker("first");
+
+        awaitPoint();
+        assertFalse(service.tail().contains("taken its place"), service::tail);
+    }
+}
