@@ -35,6 +35,10 @@
       <artifactId>tidemark-jdbc</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-backup</artifactId>
+    </dependency>
+    <dependency>
       <!-- Used only if the host has Micrometer. -->
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-micrometer</artifactId>
@@ -176,7 +180,20 @@
       <dependencies>
         <dependency>
           <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-backup</artifactId>
+          <artifactId>tidemark-remote-s3</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <!-- LostVolumeTest starts the S3 server of these two. -->
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-remote-s3</artifactId>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-coordination-api</artifactId>
+          <type>test-jar</type>
           <scope>test</scope>
         </dependency>
         <dependency>
@@ -203,6 +220,12 @@
         <dependency>
           <groupId>org.springframework</groupId>
           <artifactId>spring-orm</artifactId>
+          <version>${spring6.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.springframework</groupId>
+          <artifactId>spring-test</artifactId>
           <version>${spring6.version}</version>
           <scope>test</scope>
         </dependency>

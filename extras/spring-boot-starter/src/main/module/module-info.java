@@ -10,6 +10,7 @@ open module io.tidemark.spring {
     requires org.slf4j;
     requires static com.fasterxml.jackson.core;
     requires static com.fasterxml.jackson.databind;
+    requires static io.tidemark.backup;
     requires static io.tidemark.jdbc;
     requires static java.sql;
     requires static tools.jackson.databind;

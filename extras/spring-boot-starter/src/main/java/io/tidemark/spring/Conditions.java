@@ -77,6 +77,14 @@ final class Conditions {
         }
     }
 
+    /** Matches if the properties have the location of a backup, which may be empty. */
+    static final class BackupConfigured extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return outcome(properties(context).asksForBackup(), "a backup needs tidemark.backup.location");
+        }
+    }
+
     /** Matches if there is one broker, or the properties configure a client. */
     static final class ClientConfigured extends SpringBootCondition {
         @Override

@@ -33,7 +33,7 @@ final class PropertyNames {
     record ConfigKey(Target target, String name) {
         /** Returns the name in Spring's style. With dashes, no key is the parent of another in YAML. */
         String property() {
-            boolean isGrouped = name.startsWith("outbox.") || name.startsWith("inbox.");
+            boolean isGrouped = Stream.of("outbox.", "inbox.", "backup.").anyMatch(name::startsWith);
             String dashed = name.replace('.', '-');
             return (target == Target.CLIENT ? "tidemark.client." : "tidemark.")
                     + (isGrouped ? dashed.replaceFirst("-", ".") : dashed);
@@ -116,6 +116,41 @@ final class PropertyNames {
                     .define("tidemark.inbox.retention", "14d")
                     .describedAs("How long a listener with an inbox remembers a record, with the unit `s`, `m`, `h` or"
                             + " `d`"));
+    static final ConfigKey BACKUP_LOCATION = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.backup.location", "")
+                    .describedAs("Backs the cluster up to this directory, or to a URI such as `s3://bucket/shop`."
+                            + " An empty value turns the backup off"));
+    static final ConfigKey BACKUP_RESTORE = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.backup.restore-if-empty", false)
+                    .describedAs("True restores the backup at the start if the broker has never had a record, as after"
+                            + " the loss of its volume. Needs `local:`"));
+    static final ConfigKey BACKUP_INTERVAL = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.backup.interval", "1m")
+                    .describedAs("The time between restore points, with the unit `ms`, `s`, `m`, `h` or `d`"));
+    static final ConfigKey BACKUP_KEEP = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.backup.keep", "")
+                    .defaultInWords("What the backup has stored, at first 7 days")
+                    .describedAs("How long restore points are kept, with the unit `s`, `m`, `h` or `d`"));
+    static final ConfigKey BACKUP_EXCLUDE = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.backup.exclude", "")
+                    .describedAs("A list of regular expressions. The backup leaves out a topic if one of them matches"
+                            + " its whole name"));
+    static final ConfigKey BACKUP_WORK_DIRECTORY = add(
+            Target.STARTER,
+            SPRING_BOOT
+                    .define("tidemark.backup.work-directory", "")
+                    .defaultInWords("The JVM's temporary directory")
+                    .describedAs("Where the backup keeps up to 256 MiB of records until they are uploaded"));
     static final ConfigKey BOOTSTRAP_SERVERS = add(
             Target.CLIENT,
             SPRING_BOOT
@@ -148,6 +183,8 @@ final class PropertyNames {
     private static final Map<String, ConfigKey> KEYS = Stream.of(
                     Stream.of(ENABLED, BROKER_ENABLED, TEMPORARY_ERRORS, MACHINE_NAME, MACHINE_STRICT_RESULTS),
                     Stream.of(OUTBOX_NAME, OUTBOX_ADOPT_ROWS, INBOX_RETENTION, BOOTSTRAP_SERVERS),
+                    Stream.of(BACKUP_LOCATION, BACKUP_RESTORE),
+                    Stream.of(BACKUP_INTERVAL, BACKUP_KEEP, BACKUP_EXCLUDE, BACKUP_WORK_DIRECTORY),
                     BrokerConfig.keys().stream().map(name -> new ConfigKey(Target.BROKER, name)),
                     ClientConfig.keys().stream().map(name -> new ConfigKey(Target.CLIENT, name)))
             .flatMap(Function.identity())

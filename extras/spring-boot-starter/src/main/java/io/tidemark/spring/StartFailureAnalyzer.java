@@ -23,6 +23,9 @@ final class StartFailureAnalyzer implements FailureAnalyzer {
         if (cause instanceof InvalidPropertiesException) {
             return "Correct the tidemark.* property, the bean or the dependency that the description names.";
         }
+        if (cause instanceof RestoreFailedException) {
+            return "Correct the cause above, and start again. An unfinished restore then continues.";
+        }
         if (cause instanceof BrokersUnreachableException) {
             return "Start a broker, or correct tidemark.client.bootstrap-servers and the client's security settings.";
         }

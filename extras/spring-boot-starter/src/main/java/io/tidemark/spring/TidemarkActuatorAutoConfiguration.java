@@ -3,6 +3,7 @@ package io.tidemark.spring;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.tidemark.backup.Backup;
 import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
 import io.tidemark.micrometer.TidemarkMetrics;
@@ -47,7 +48,7 @@ import org.springframework.core.env.Environment;
  *
  * <p><b>Meters.</b> They have the tag {@code broker=ID}, {@code client=default} or {@code machine=NAME}. To replace
  * them, define beans named {@code tidemarkBrokerMetrics}, {@code tidemarkClientMetrics} or
- * {@code tidemarkMachineMetrics}.
+ * {@code tidemarkMachineMetrics}. Those of the one {@code Backup} bean have no tag.
  */
 @AutoConfiguration(
         after = {TidemarkAutoConfiguration.class, TidemarkMachineAutoConfiguration.class},
@@ -117,6 +118,23 @@ public final class TidemarkActuatorAutoConfiguration {
                         .withDetails(result.details())
                         .build();
             };
+        }
+    }
+
+    /** Apart from the other meters, because the backup's library may be absent. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(
+            name = {
+                "io.micrometer.core.instrument.MeterRegistry",
+                "io.tidemark.micrometer.TidemarkMetrics",
+                "io.tidemark.backup.Backup"
+            })
+    static class BackupMeters {
+        @Bean(BeanNames.PREFIX + "tidemarkBackupMetrics")
+        @ConditionalOnSingleCandidate(Backup.class)
+        TidemarkMetrics tidemarkBackupMetrics(ObjectProvider<Backup> backups) {
+            Backup backup = backups.getIfUnique();
+            return new TidemarkMetrics(backup == null ? List::of : backup::metrics, List.of(), Duration.ofSeconds(5));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tidemark.spring;
 
+import io.tidemark.backup.Backup;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.ThreadingMode;
@@ -13,6 +14,7 @@ import io.tidemark.spring.PropertyNames.Target;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
@@ -22,6 +24,7 @@ import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -57,6 +60,7 @@ public final class TidemarkAutoConfiguration {
     @Lazy(false)
     TidemarkProperties tidemarkProperties(ConfigurableEnvironment environment, ListableBeanFactory beans) {
         TidemarkProperties properties = new TidemarkProperties(environment, placeholderSources(beans)).checked();
+        properties.checkBackup(beans.containsBean(Backups.RUNNER));
         List<String> unused = unusedSecurity(properties, beans);
         if (!unused.isEmpty()) {
             LOG.warn(
@@ -132,13 +136,13 @@ public final class TidemarkAutoConfiguration {
         logging.ifUnique(system -> ZooKeeperLogging.applyDefaults(system, config.coordination()));
         if (DataSourceClient.isSelected(config)) {
             Coordination client = database.getObject().client().orElseThrow();
-            return startUntilShutdown(() -> Broker.start(config, client));
+            return untilShutdown(() -> Broker.start(config, client));
         }
-        return startUntilShutdown(() -> Broker.start(config));
+        return untilShutdown(() -> Broker.start(config));
     }
 
-    /** Spring's shutdown hook waits for the context to start, so SIGTERM must end a wait for the other hosts. */
-    private static Broker startUntilShutdown(Supplier<Broker> start) {
+    /** Spring's shutdown hook waits for the context to start, so SIGTERM must end a long step of that start. */
+    static <T> T untilShutdown(Supplier<T> start) {
         Thread hook = new Runner("tidemark-cancel-start").newThread(Thread.currentThread()::interrupt);
         Runtime.getRuntime().addShutdownHook(hook);
         try {
@@ -218,6 +222,33 @@ public final class TidemarkAutoConfiguration {
                 + " a broker, as in an ahead-of-time build or with a placeholder configurer's files,"
                 + " and the properties differ;"
                 + " set tidemark.broker-enabled to the same value when building and running");
+    }
+
+    /** The beans of the {@code tidemark.backup.*} properties. An application may have excluded their library. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = "io.tidemark.backup.Backup")
+    static class Backups {
+        static final String RUNNER = BeanNames.PREFIX + "tidemarkBackupRunner";
+
+        @Bean(BeanNames.PREFIX + "tidemarkRestore")
+        static RestoreAtStart tidemarkRestore(ConfigurableListableBeanFactory beans) {
+            return new RestoreAtStart(beans);
+        }
+
+        @Bean(RUNNER)
+        static ApplicationBackup tidemarkBackupRunner(ConfigurableListableBeanFactory beans) {
+            return new ApplicationBackup(beans);
+        }
+
+        /** Lets the application flush the backup, which {@link ApplicationBackup} closes. */
+        @Bean(name = ApplicationBackup.BEAN, destroyMethod = "")
+        @Lazy(false)
+        @Conditional(Conditions.BackupConfigured.class)
+        @ConditionalOnMissingBean
+        @Nullable
+        Backup tidemarkBackup(ApplicationBackup runner) {
+            return runner.start();
+        }
     }
 
     /** Spring Boot 3.4 and newer can create a bean before all others. */

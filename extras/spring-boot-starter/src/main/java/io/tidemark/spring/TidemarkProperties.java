@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +29,11 @@ import org.springframework.core.env.PropertySourcesPropertyResolver;
  */
 final class TidemarkProperties {
     private static final Logger LOG = LoggerFactory.getLogger(TidemarkProperties.class);
+
+    /** Spring's test framework adds this source to the context of every {@code SpringBootTest}. */
+    private static final String TEST_SOURCE = "Inlined Test Properties";
+
+    private static final String DYNAMIC_TEST_SOURCE = "Dynamic Test Properties";
 
     private final ConfigurableEnvironment environment;
     private final PropertySources placeholders;
@@ -113,6 +119,55 @@ final class TidemarkProperties {
                     + PropertyNames.INBOX_RETENTION.property() + "=" + LogText.escape(text));
         }
         return text == null ? null : DurationStyle.SIMPLE.parse(text);
+    }
+
+    boolean asksForBackup() {
+        return values.containsKey(PropertyNames.BACKUP_LOCATION);
+    }
+
+    /** Returns the location, unless the backup is turned off. */
+    Optional<String> backupLocation() {
+        return isBackupInheritedByTest() ? Optional.empty() : text(PropertyNames.BACKUP_LOCATION);
+    }
+
+    /** Returns the location from which an empty cluster is restored. An empty one turns the restore off too. */
+    Optional<String> restoreLocation() {
+        return asksForRestore() ? backupLocation() : Optional.empty();
+    }
+
+    private boolean asksForRestore() {
+        return flag(PropertyNames.BACKUP_RESTORE).orElse(false);
+    }
+
+    /** A test would otherwise restore production's records, and its cluster would then succeed production's. */
+    private boolean isBackupInheritedByTest() {
+        PropertySources all = environment.getPropertySources();
+        return all.contains(TEST_SOURCE)
+                && Stream.of(TEST_SOURCE, DYNAMIC_TEST_SOURCE)
+                        .flatMap(name -> Stream.ofNullable(all.get(name)))
+                        .noneMatch(source -> source.containsProperty(PropertyNames.BACKUP_LOCATION.property()));
+    }
+
+    /** Rejects settings of the backup that would silently have no effect. */
+    void checkBackup(boolean hasLibrary) {
+        if (isBackupInheritedByTest()) {
+            if (asksForBackup()) {
+                LOG.info("a test has a backup and a restore only if it sets tidemark.backup.location itself");
+            }
+        } else if (asksForRestore() && !asksForBackup()) {
+            throw new InvalidPropertiesException(
+                    PropertyNames.BACKUP_RESTORE.property() + " needs a backup; set tidemark.backup.location");
+        } else if (backupLocation().isPresent() && !hasLibrary) {
+            throw new InvalidPropertiesException("tidemark.backup.location needs the backup's library; add the"
+                    + " dependency io.tidemark:tidemark-backup, and on the module path require io.tidemark.backup");
+        } else if (asksForRestore() && backupLocation().isEmpty()) {
+            LOG.warn("the application has no backup and restores none, because tidemark.backup.location is empty");
+        }
+    }
+
+    /** Returns the value without surrounding spaces, unless it is missing or blank. */
+    Optional<String> text(ConfigKey key) {
+        return value(key).map(String::strip).filter(text -> !text.isEmpty());
     }
 
     boolean hasStrictResults() {

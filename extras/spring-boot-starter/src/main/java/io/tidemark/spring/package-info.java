@@ -27,12 +27,18 @@
  * <p>While a repair of the metadata waits, the application starts but is not ready. Topics, listeners and state
  * machines wait in the background. A send blocks for up to {@code max.block.ms}, and then throws.
  *
+ * <p><b>Backup.</b> With {@code tidemark.backup.location}, the bean {@code Backup} copies the embedded broker's cluster
+ * through a client of its own. It closes just before the broker. Without a broker, it uses the {@code Client} bean, and
+ * closes just before that. The bean is null if the location is empty or a test ignores it, so inject an {@code
+ * ObjectProvider}. The restore runs when the broker's bean is created, before any other bean gets it.
+ *
  * <p><b>Logging.</b> With a ZooKeeper URI, the starter sets {@code org.apache.zookeeper} to ERROR, and turns off the
  * loggers that print a stack trace for a failed connection. It leaves a logger alone if the application has set a level
  * for it or for a package above it, or if the root level is neither INFO nor WARN.
  *
  * <p><b>Ahead-of-time builds.</b> These fix the set of beans. If the broker's keys are known only at run time, build
- * with {@code tidemark.broker-enabled=true}. Native images are not tested.
+ * with {@code tidemark.broker-enabled=true}. The backup has a bean and meters only if the build sees {@code
+ * tidemark.backup.location}, which may be empty then. Native images are not tested.
  */
 @NullMarked
 package io.tidemark.spring;
