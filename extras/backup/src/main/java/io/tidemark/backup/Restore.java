@@ -136,6 +136,7 @@ public final class Restore {
         private boolean skipsGroups;
         private boolean acceptsLoss;
         private boolean isOnlyIfEmpty;
+        private boolean isListOnly;
         private RemoteLog.Progress progress = (doneBytes, totalBytes) -> {};
 
         private Builder(String location) {
@@ -215,6 +216,15 @@ public final class Restore {
             return this;
         }
 
+        /**
+         * Keeps {@link #plan} from downloading records, as a dry run should. If a listing shows that an object is
+         * missing, the plan then fails, although the topics may not need that object.
+         */
+        public Builder listOnly() {
+            isListOnly = true;
+            return this;
+        }
+
         /** Sets what receives the progress of {@link Restore#run}, on the calling thread. */
         public Builder onProgress(RemoteLog.Progress listener) {
             progress = Objects.requireNonNull(listener, "listener");
@@ -222,16 +232,18 @@ public final class Restore {
         }
 
         /**
-         * Finds the restore point, and checks the cluster. Changes nothing.
+         * Finds the restore point, and checks the cluster. Changes nothing. It lists the objects that the restore will
+         * read. Only if one is unavailable does it download the others, to see whether the topics need that one.
          *
          * @param client needs all rights on the topics and on the group {@code tidemark-restore}, and the right to read
          *     as each restored group
-         * @throws BackupException if the backup lacks the topics, a target has records, or a group has members
+         * @throws BackupException if the backup lacks the topics or has lost some of their records, a target has
+         *     records, or a group has members
          * @throws io.tidemark.client.TidemarkException if the cluster cannot be reached
          */
         public Restore plan(Client client) {
             final RestoreRequest request = new RestoreRequest(
-                    location, Map.copyOf(targets), until, cluster, skipsGroups, acceptsLoss, isOnlyIfEmpty);
+                    location, Map.copyOf(targets), until, cluster, skipsGroups, acceptsLoss, isOnlyIfEmpty, isListOnly);
             return new Restore(client, RestorePlan.of(Objects.requireNonNull(client, "client"), request), progress);
         }
     }

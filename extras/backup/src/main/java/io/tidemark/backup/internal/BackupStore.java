@@ -16,8 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -244,30 +242,8 @@ public final class BackupStore implements AutoCloseable {
         return ids;
     }
 
-    /** Describes the journals that have a point. One that cannot be read is an error only if it is the only one. */
     public List<BackupDescription> describe() {
-        final List<BackupDescription> found = new ArrayList<>();
-        final List<BackupException> failures = new ArrayList<>();
-        for (String clusterId : requireClusters()) {
-            try (JournalReader reader = new JournalReader(this, clusterId)) {
-                final Point last = reader.last(false);
-                if (last != null) {
-                    found.add(reader.describe(last));
-                }
-            } catch (BackupException e) {
-                failures.add(e);
-            }
-        }
-        if (found.isEmpty() && !failures.isEmpty()) {
-            throw failures.get(0);
-        }
-        failures.forEach(failure -> LOG.warn("a cluster's backup is left out: {}", failure.getMessage()));
-        if (found.isEmpty()) {
-            throw new BackupException(
-                    "the backup has no restore point yet: location=" + location + "; check that its writer runs", null);
-        }
-        found.sort(Comparator.comparing(BackupDescription::lastPoint).reversed());
-        return found;
+        return new Survey(this, "").descriptions();
     }
 
     private BackupException failed(String what, IOException cause) {

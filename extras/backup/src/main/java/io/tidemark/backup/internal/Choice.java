@@ -216,7 +216,7 @@ final class Choice {
         if (cluster.origin() == null || (cluster.hasRestore() && request.untilMs() >= cluster.sinceMs())) {
             return true;
         }
-        if (cluster.summary() == null) {
+        if (cluster.last() == null) {
             return false;
         }
         // The time in the origin may come from a clock that was ahead.

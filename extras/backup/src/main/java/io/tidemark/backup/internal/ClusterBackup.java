@@ -28,7 +28,7 @@ final class ClusterBackup {
             originFailure = e;
         }
         try (JournalReader reader = open()) {
-            summary = reader.summary();
+            summary = reader.manifestProblem() == null ? reader.summary() : null;
             try {
                 last = reader.last(false);
             } catch (BackupException e) {
@@ -64,10 +64,8 @@ final class ClusterBackup {
         return originFailure;
     }
 
-    /** Returns null if the manifest cannot be read. */
-    @Nullable
-    RemoteSummary summary() {
-        return summary;
+    boolean hasManifest() {
+        return summary != null;
     }
 
     /** Returns the last point that can be read, or null. */

@@ -191,9 +191,9 @@ final class History {
         return Stream.concat(lineOf(damaged).stream(), newestFirst)
                 .filter(other -> !other.id().equals(damaged.id()) && other.damage() == null && other.hasRecords())
                 .findFirst()
-                .map(other -> "; or restore the backup of another cluster, which ends at "
+                .map(other -> ". To restore the backup of another cluster instead, which ends at "
                         + Instant.ofEpochMilli(
-                                Objects.requireNonNull(other.last()).timeMs()) + ", with --cluster " + other.id())
+                                Objects.requireNonNull(other.last()).timeMs()) + ", add --cluster " + other.id())
                 .orElse("");
     }
 }

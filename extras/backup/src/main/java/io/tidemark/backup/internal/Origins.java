@@ -2,6 +2,7 @@ package io.tidemark.backup.internal;
 
 import io.tidemark.backup.BackupException;
 import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.io.ObjectStoreException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.Comparator;
@@ -38,10 +39,17 @@ final class Origins {
         }
     }
 
-    /** Returns what the store has, or null if that is missing or corrupt. */
+    /** Returns what the store has, or null if that is missing, corrupt or in a storage class that cannot be read. */
     ObjectStore.@Nullable Versioned intact(String clusterId) throws IOException {
-        final ObjectStore.Versioned stored = root.get(keyOf(clusterId), Origin.BYTES_MAX);
-        return stored != null && Origin.isIntact(stored.bytes()) ? stored : null;
+        try {
+            final ObjectStore.Versioned stored = root.get(keyOf(clusterId), Origin.BYTES_MAX);
+            return stored != null && Origin.isIntact(stored.bytes()) ? stored : null;
+        } catch (ObjectStoreException e) {
+            if (e.isColdObject()) {
+                return null;
+            }
+            throw e;
+        }
     }
 
     /** Returns false if a restore has written another origin since that version was read. */

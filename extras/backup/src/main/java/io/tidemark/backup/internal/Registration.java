@@ -35,10 +35,6 @@ final class Registration {
     private long refreshedMs;
     private boolean hasWarned;
 
-    Registration(BackupStore store, String clusterId) {
-        this(store, clusterId, System::currentTimeMillis);
-    }
-
     Registration(BackupStore store, String clusterId, LongSupplier wallClock) {
         this.store = store;
         this.origins = new Origins(store);

@@ -62,6 +62,7 @@ public final class RestorePlan {
                 plan.choose(history);
                 plan.checkTopics(client, all);
                 plan.checkGroups(client.admin());
+                plan.checkObjects(store);
             }
             return plan;
         } catch (BackupException e) {
@@ -152,6 +153,18 @@ public final class RestorePlan {
         if (!running.isEmpty()) {
             throw runningGroups(running);
         }
+    }
+
+    /** Finds a loss before the restore changes the cluster. One that continues may have the records already. */
+    private void checkObjects(BackupStore store) {
+        if (request.acceptsLoss() || (!marks.isEmpty() && !request.isListOnly())) {
+            return;
+        }
+        picksByCluster().forEach((source, ofSource) -> {
+            try (JournalReader reader = new JournalReader(store, source)) {
+                notes.addAll(new NeededChunks(reader, ofSource).check(!request.isListOnly()));
+            }
+        });
     }
 
     static BackupException runningGroups(List<String> groups) {

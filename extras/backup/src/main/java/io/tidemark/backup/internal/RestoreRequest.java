@@ -18,7 +18,8 @@ public record RestoreRequest(
         String cluster,
         boolean skipsGroups,
         boolean acceptsLoss,
-        boolean isOnlyIfEmpty) {
+        boolean isOnlyIfEmpty,
+        boolean isListOnly) {
     /** Returns the options that select a topic. A repeated request has the same text. */
     String optionsFor(String topic) {
         return (targets.isEmpty() ? "all topics" : "--topic " + topic)

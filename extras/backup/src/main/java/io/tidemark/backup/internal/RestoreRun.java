@@ -203,8 +203,7 @@ public final class RestoreRun implements ChunkScan.Sink {
     public void onLost(PartitionBackup partition, Gap gap, String problem) {
         if (!plan.request().acceptsLoss() && loader.lacks(partition, gap.toOffset())) {
             throw new BackupException(
-                    "the backup has lost records: partition=" + partition.name() + ", fromOffset=" + gap.fromOffset()
-                            + ", toOffset=" + gap.toOffset() + ", because " + problem
+                    NeededChunks.lossOf(gap, problem)
                             + "; the restore is unfinished, and 'tidemark backup verify' lists everything that is lost."
                             + " Put the object back and run it again, continue without those records with"
                             + " --accept-loss, or delete the unfinished topics and choose another point",

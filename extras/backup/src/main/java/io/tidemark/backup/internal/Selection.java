@@ -92,6 +92,10 @@ final class Selection {
                 .entrySet().stream().allMatch(entry -> pick(reader, point, entry.getKey(), entry.getValue()))) {
             picks.clear();
         }
+        if (reader.manifestProblem() != null) {
+            notes.add("the restore points were found among the objects, and later ones may be lost, because "
+                    + reader.manifestProblem());
+        }
         final List<String> unfinished = picks.stream()
                 .filter(pick -> pick.topic.wasBeingRestored())
                 .map(pick -> pick.topic.name())

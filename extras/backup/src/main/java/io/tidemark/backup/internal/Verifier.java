@@ -9,6 +9,7 @@ import io.tidemark.log.RecordCursor;
 import io.tidemark.log.RemoteLog;
 import io.tidemark.log.RemoteSummary;
 import io.tidemark.log.archive.upload.DamagedObjectException;
+import io.tidemark.log.archive.upload.MissingManifest;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -31,10 +32,25 @@ public final class Verifier implements JournalReader.Handler, ChunkScan.Sink {
     }
 
     public static BackupVerification verify(BackupStore store, String clusterId, RemoteLog.Progress progress) {
+        final BackupVerification found = download(store, clusterId, progress);
+        if (found.isLastPointIntact()) {
+            return found;
+        }
+        final History history = new History(store, store.clusters(clusterId), false);
+        final ClusterBackup cluster = history.find(clusterId);
+        if (cluster == null || found.problems().isEmpty() || history.successorOf(cluster) != null) {
+            return found;
+        }
+        final List<String> problems = new ArrayList<>(found.problems());
+        problems.set(0, problems.get(0) + history.alternativeTo(cluster));
+        return new BackupVerification(clusterId, found.verifiedBytes(), List.copyOf(problems), false, found.lost());
+    }
+
+    private static BackupVerification download(BackupStore store, String clusterId, RemoteLog.Progress progress) {
         try (JournalReader reader = new JournalReader(store, clusterId)) {
             return new Verifier(reader.summary(), progress).run(reader, clusterId);
         } catch (BackupException e) {
-            if (e.getCause() instanceof CorruptLogException) {
+            if (e.getCause() instanceof CorruptLogException || e.getCause() instanceof MissingManifest.Failure) {
                 return new BackupVerification(clusterId, 0, List.of(String.valueOf(e.getMessage())), false, List.of());
             }
             throw e;
@@ -62,11 +78,16 @@ public final class Verifier implements JournalReader.Handler, ChunkScan.Sink {
         scan.finish();
         progress.update(verifiedBytes, verifiedBytes);
         final List<String> problems = new ArrayList<>(scan.problems());
+        final String manifestProblem = reader.manifestProblem();
+        if (manifestProblem != null) {
+            problems.add(0, "the latest restore points may be lost, because " + manifestProblem);
+        }
         if (problems.isEmpty() && (last == null || !scan.lost().isEmpty())) {
             problems.add(last == null ? "the backup has no restore point" : "the last restore point lacks chunks");
         }
         // Damage after the last readable point may have been a later point.
-        final boolean isIntact = last != null && scan.lost().isEmpty() && lastDamageEnd <= last.offset();
+        final boolean isIntact =
+                last != null && manifestProblem == null && scan.lost().isEmpty() && lastDamageEnd <= last.offset();
         return new BackupVerification(clusterId, verifiedBytes, List.copyOf(problems), isIntact, scan.lost());
     }
 

@@ -138,7 +138,11 @@ class IfEmptyTest extends OneBroker {
         assertFalse(startService().topics().isEmpty());
         cluster.admin().deleteTopic("orders");
         assertEquals(List.of(), startService().topics());
-        assertWarned("count as deleted", "was restored");
+        backUp();
+
+        loseVolume();
+        assertEquals(List.of(), startService().topics());
+        assertWarned("count as deleted", "was restored", "has no records");
     }
 
     @Test

@@ -1,7 +1,7 @@
 package io.tidemark.tools.backup;
 
-import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupDescription;
+import io.tidemark.backup.BackupStatus;
 import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
@@ -17,8 +17,9 @@ import picocli.CommandLine.Option;
         name = "describe",
         description = {
             "Shows a backup's restore points and topics, and what it lacks.",
-            "Needs no cluster, and downloads no records. If several clusters were backed up to the location, the one "
-                    + "with the latest point comes first. --until-time of a restore accepts the printed times."
+            "Needs no cluster, and downloads no records. If several clusters were backed up to the location, the "
+                    + "current one comes first: the latest of those that no restore has replaced. --until-time of a "
+                    + "restore accepts the printed times."
         })
 final class BackupDescribeCommand extends LocationCommand {
     @Option(names = "--cluster", paramLabel = "ID", description = "Show only the cluster whose id begins with this.")
@@ -28,42 +29,52 @@ final class BackupDescribeCommand extends LocationCommand {
             names = "--check",
             paramLabel = "DURATION",
             converter = UnitOptions.WithUnit.class,
-            description = "Exit with 1 if the backup is missing, damaged, or further behind than this, such as 10m. "
-                    + "Of several clusters, it checks the first.")
+            description = "Exit with 1 if the backup is missing, damaged, dated in the future, or further behind than "
+                    + "this, such as 10m. Of several clusters, it checks the first.")
     private @Nullable Duration ageMax;
 
     @Override
     public Integer call() {
-        List<BackupDescription> backups = chosen(Backup.describe(location()));
+        List<BackupStatus> backups =
+                clusterId == null ? BackupStatus.read(location()) : List.of(BackupStatus.read(location(), clusterId));
         for (int i = 0; i < backups.size(); i++) {
-            BackupDescription backup = backups.get(i);
             if (i > 0 && !isJson()) {
                 out().println();
             }
-            print(json -> BackupJson.write(json, backup), rows -> rows.addBackup(backup));
+            show(backups.get(i));
+        }
+        BackupStatus first = backups.get(0);
+        BackupDescription backup = first.description();
+        if (backup == null && backups.size() == 1) {
+            throw problemOf(first);
         }
         if (ageMax != null) {
-            check(backups.get(0), ageMax);
+            if (backup == null || !first.problems().isEmpty()) {
+                throw problemOf(first);
+            }
+            check(backup, ageMax);
         }
         return 0;
     }
 
-    private List<BackupDescription> chosen(List<BackupDescription> all) {
-        String prefix = clusterId;
-        if (prefix == null) {
-            return all;
+    private void show(BackupStatus status) {
+        BackupDescription backup = status.description();
+        if (backup != null) {
+            print(json -> BackupJson.write(json, backup, status), rows -> {
+                rows.addBackup(backup);
+                rows.addStatus(status);
+            });
+            return;
         }
-        List<BackupDescription> found = all.stream()
-                .filter(backup -> backup.clusterId().startsWith(prefix))
-                .toList();
-        if (found.size() != 1) {
-            throw new CommandFailure((found.isEmpty()
-                            ? "the location has no restore point of that cluster"
-                            : "the ids of several clusters begin with that")
-                    + ": cluster=" + prefix + ", clusters="
-                    + all.stream().map(BackupDescription::clusterId).toList() + "; choose one of them");
-        }
-        return found;
+        // Each line of the JSON form has the fields of a point.
+        Rows rows = new Rows(isJson() ? err() : out());
+        rows.add("cluster", status.clusterId() + "  no restore point can be read");
+        rows.addStatus(status);
+    }
+
+    private static CommandFailure problemOf(BackupStatus status) {
+        return new CommandFailure("the backup cannot be relied on: cluster=" + status.clusterId() + "; "
+                + status.problems().get(0));
     }
 
     private static void check(BackupDescription backup, Duration ageMax) {

@@ -2,6 +2,7 @@ package io.tidemark.tools.backup;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.backup.BackupDescription;
+import io.tidemark.backup.BackupStatus;
 import io.tidemark.backup.BackupVerification;
 import io.tidemark.backup.Behind;
 import io.tidemark.backup.Gap;
@@ -22,6 +23,21 @@ final class BackupJson {
 
     static void write(JsonGenerator json, BackupDescription backup) throws IOException {
         json.writeStartObject();
+        point(json, backup);
+        json.writeEndObject();
+    }
+
+    static void write(JsonGenerator json, BackupDescription backup, BackupStatus status) throws IOException {
+        json.writeStartObject();
+        point(json, backup);
+        json.writeStringField("restoredFrom", status.restoredFrom());
+        json.writeStringField("succeededBy", status.succeededBy());
+        strings(json, "notes", status.notes());
+        strings(json, "problems", status.problems());
+        json.writeEndObject();
+    }
+
+    private static void point(JsonGenerator json, BackupDescription backup) throws IOException {
         json.writeStringField("clusterId", backup.clusterId());
         json.writeStringField("location", backup.location());
         json.writeNumberField("sizeBytes", backup.sizeBytes());
@@ -39,7 +55,6 @@ final class BackupJson {
         objects(json, "behind", backup.behind(), BackupJson::behind);
         objects(json, "gaps", backup.gaps(), BackupJson::gap);
         json.writeBooleanField("damaged", backup.isDamaged());
-        json.writeEndObject();
     }
 
     static void write(JsonGenerator json, BackupVerification result) throws IOException {

@@ -18,8 +18,10 @@ import picocli.CommandLine.Option;
         description = {
             "Restores topics from a backup into a running cluster, at their original offsets.",
             "Brings back the records, the settings and the groups' offsets of all topics, or of those that --topic "
-                    + "names. It never overwrites records or the offsets of a running group, and does not change "
-                    + "the backup. Prints its plan first.",
+                    + "names. It never overwrites records or the offsets of a running group, and changes no "
+                    + "restore point. Prints its plan first.",
+            "A restore of all topics into another cluster notes at the location which cluster it continues, so that "
+                    + "later restores take the new cluster's backup.",
             "If it is interrupted, run it again."
         })
 final class BackupRestoreCommand extends LocationCommand {
@@ -50,7 +52,7 @@ final class BackupRestoreCommand extends LocationCommand {
             names = "--cluster",
             paramLabel = "ID",
             description = "Use the backup of the cluster whose id begins with this. Needed only if several have the "
-                    + "topics.")
+                    + "topics, and none has replaced the others by a restore.")
     private String clusterId = "";
 
     @Option(
@@ -65,7 +67,8 @@ final class BackupRestoreCommand extends LocationCommand {
 
     @Option(
             names = "--dry-run",
-            description = "Print the plan, and change nothing. It downloads no records; verify checks those.")
+            description = "Print the plan, and change nothing. It fails if an object is missing, but downloads no "
+                    + "records; verify checks those.")
     private boolean dryRun;
 
     @Override
@@ -98,6 +101,9 @@ final class BackupRestoreCommand extends LocationCommand {
         }
         if (skipGroups) {
             builder.skipGroups();
+        }
+        if (dryRun) {
+            builder.listOnly();
         }
         return acceptLoss ? builder.acceptLoss() : builder;
     }

@@ -1,6 +1,7 @@
 package io.tidemark.tools.backup;
 
 import io.tidemark.backup.BackupDescription;
+import io.tidemark.backup.BackupStatus;
 import io.tidemark.backup.Behind;
 import io.tidemark.backup.Gap;
 import io.tidemark.text.LogText;
@@ -60,6 +61,11 @@ final class Rows {
         if (backup.isDamaged()) {
             add("DAMAGED", "the last point may need a missing or corrupt object; run 'tidemark backup verify'");
         }
+    }
+
+    void addStatus(BackupStatus status) {
+        addEach("note", status.notes(), note -> note);
+        addEach("PROBLEM", status.problems(), problem -> problem);
     }
 
     void addPoint(BackupDescription backup) {
