@@ -13,6 +13,7 @@ import io.tidemark.log.io.ObjectStoreException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -60,6 +61,35 @@ class StoreFeaturesTest {
         }
     }
 
+    @Test
+    void shouldRejectAServerThatLetsTwoWritersWinOnlyInALaterRound() throws IOException {
+        final AtomicInteger version = new AtomicInteger();
+        try (ScriptedServer server = new ScriptedServer()) {
+            server.handle(exchange -> {
+                final String expected =
+                        Objects.requireNonNullElse(exchange.getRequestHeaders().getFirst("If-Match"), "0");
+                if (exchange.getRequestMethod().equals("PUT")) {
+                    final int before = Integer.parseInt(expected);
+                    final boolean wins = version.compareAndSet(before, before + 1) || before == 4;
+                    ScriptedServer.reply(exchange, wins ? 200 : 412, "", "ETag", String.valueOf(before + 1));
+                } else if (exchange.getRequestURI().getPath().contains("probe-")) {
+                    ScriptedServer.reply(exchange, 200, "0", "ETag", version.toString());
+                } else {
+                    ScriptedServer.reply(exchange, 404, ScriptedServer.error("NoSuchKey", ""));
+                }
+            });
+
+            assertRejected(server, "ignores the conditions of writes");
+        }
+    }
+
+    private void assertRejected(ScriptedServer server, String problem) {
+        final LogConfig config =
+                LogConfig.builder().remote(server.location("").toString()).build();
+        final Exception thrown = assertThrows(RemoteStoreException.class, () -> Log.openShared(directory, config));
+        assertTrue(thrown.getMessage().contains(problem), thrown::getMessage);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "200, ignores the conditions of writes",
@@ -79,12 +109,8 @@ class StoreFeaturesTest {
                     ScriptedServer.reply(exchange, 404, ScriptedServer.error("NoSuchKey", ""));
                 }
             });
-            final LogConfig config =
-                    LogConfig.builder().remote(server.location("").toString()).build();
 
-            final Exception thrown = assertThrows(RemoteStoreException.class, () -> Log.openShared(directory, config));
-
-            assertTrue(thrown.getMessage().contains(problem), thrown::getMessage);
+            assertRejected(server, problem);
         }
     }
 }

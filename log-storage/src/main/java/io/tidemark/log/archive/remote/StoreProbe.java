@@ -20,6 +20,14 @@ final class StoreProbe {
 
     private static final long FURTHER_ROUNDS_NS = 5_000_000_000L;
 
+    /**
+     * S3Proxy 3.0 checks a condition and then writes, so two writers win only if they overlap closely. It passed four
+     * rounds in a third of the attempts. An S3 server therefore gets further rounds, for a limited time.
+     */
+    private static final int S3_ROUNDS = 40;
+
+    private static final long S3_ROUNDS_NS = 1_000_000_000L;
+
     private StoreProbe() {}
 
     static void run(ObjectStore store, StoreCalls calls, String run) throws IOException {
@@ -27,8 +35,12 @@ final class StoreProbe {
         final ObjectStore timed = new TimedStore(store, calls);
         String version = null;
         final long startNs = SystemNanoClock.INSTANCE.nanoTime();
-        for (int round = 0; round < ROUNDS; round++) {
-            if (round >= ROUNDS_MIN && SystemNanoClock.INSTANCE.nanoTime() - startNs > FURTHER_ROUNDS_NS) {
+        final int rounds = store.location().startsWith("s3:") ? S3_ROUNDS : ROUNDS;
+        long limitNs = FURTHER_ROUNDS_NS;
+        for (int round = 0; round < rounds; round++) {
+            final long passedNs = SystemNanoClock.INSTANCE.nanoTime() - startNs;
+            limitNs = round == ROUNDS ? Math.min(limitNs, passedNs + S3_ROUNDS_NS) : limitNs;
+            if (round >= ROUNDS_MIN && passedNs > limitNs) {
                 break;
             }
             final String expected = version;
