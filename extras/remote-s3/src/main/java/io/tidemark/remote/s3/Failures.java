@@ -59,6 +59,11 @@ final class Failures {
         return detailsOf(failure).map(AwsErrorDetails::errorCode).orElse("");
     }
 
+    /** Amazon's codes begin with "KMS.", and MinIO's with "kms:". MinIO reports a missing key with the status 404. */
+    static boolean isOfKms(Exception failure) {
+        return codeOf(failure).toLowerCase(Locale.ROOT).startsWith("kms");
+    }
+
     private static Optional<AwsErrorDetails> detailsOf(Exception failure) {
         return Optional.ofNullable(failure instanceof AwsServiceException response ? response.awsErrorDetails() : null);
     }
@@ -231,6 +236,9 @@ final class Failures {
             return "; the server also rejects the time of its own replies: correct the clocks of this machine, of the"
                     + " server and of any proxy";
         }
+        if (isOfKms(response) && kindOf(response) == Kind.PERMANENT) {
+            return "; check that the KMS key, or the one in sseKmsKeyId, exists in the bucket's region and is enabled";
+        }
         return switch (codeOf(response)) {
             case "InvalidAccessKeyId", "SignatureDoesNotMatch", "InvalidToken", "InvalidTokenId" ->
                 "; check the credentials";
@@ -258,9 +266,6 @@ final class Failures {
     private static String encryptionAdvice(String operation, S3Location location, AwsServiceException response) {
         final String code = codeOf(response);
         final boolean isDenied = code.equals("AccessDenied");
-        if (code.toLowerCase(Locale.ROOT).startsWith("kms") && kindOf(response) == Kind.PERMANENT) {
-            return "; check that the KMS key, or the one in sseKmsKeyId, exists in the bucket's region and is enabled";
-        }
         if (!operation.equals("put") && !operation.equals("replace")) {
             return isDenied && (operation.equals("get") || operation.equals("read"))
                     ? "; an object that is encrypted with a KMS key also needs kms:Decrypt"

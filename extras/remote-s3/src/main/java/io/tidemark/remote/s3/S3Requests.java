@@ -157,7 +157,10 @@ final class S3Requests implements ObjectStore {
             final int status = Failures.statusOf(e);
             if (status == 412
                     || (status == 409 && !Objects.equals(version, versionOf(key)))
-                    || (status == 404 && version != null && !Failures.codeOf(e).equals("NoSuchBucket"))) {
+                    || (status == 404
+                            && version != null
+                            && !Failures.codeOf(e).equals("NoSuchBucket")
+                            && !Failures.isOfKms(e))) {
                 return null;
             }
             throw Failures.of("replace", location, key, e);

@@ -67,6 +67,7 @@ class EncryptionTest {
         "'', 403, AccessDenied, add sse=AES256 or sse=aws:kms",
         "&sse=AES256, 403, AccessDenied, sse and sseKmsKeyId are what the bucket's policy requires",
         "&sse=aws:kms, 400, KMS.NotFoundException, code=KMS.NotFoundException; check that the KMS key",
+        "&sse=aws:kms, 404, kms:KeyNotFound, status=404; check that the KMS key",
         "&sse=AES256, 501, NotImplemented, must also support sse=AES256"
     })
     void shouldNameTheOptionIfAWriteIsRefused(String parameters, int status, String code, String advice)
@@ -76,7 +77,7 @@ class EncryptionTest {
             server.failWith(status, code);
 
             final Exception put = assertThrows(IOException.class, () -> store.put("key", 1, Zeros::new));
-            final Exception replace = assertThrows(IOException.class, () -> store.replace("key", null, new byte[1]));
+            final Exception replace = assertThrows(IOException.class, () -> store.replace("key", "1", new byte[1]));
 
             assertTrue(put.getMessage().contains(advice), put::getMessage);
             assertTrue(replace.getMessage().contains(advice), replace::getMessage);

@@ -13,8 +13,8 @@ final class UriCredentials {
     /** One letter is a drive on Windows. */
     private static final Pattern SCHEME = Pattern.compile("[A-Za-z0-9+.-]{2}:/+");
 
-    private static final Pattern CREDENTIALS =
-            Pattern.compile("(?i)@|%40|password=|[?&;][^=&]*(secret|password|token|signature|key|credential)[^=&]*=");
+    private static final Pattern CREDENTIALS = Pattern.compile("(?i)@|%40|password=|[?&;](?!sseKmsKeyId=)[^=&]*"
+            + "(secret|password|token|signature|key|credential)[^=&]*=");
 
     private UriCredentials() {}
 
