@@ -213,7 +213,15 @@ final class Choice {
 
     /** Returns whether a cluster had taken over from its ancestors at the requested time. */
     private boolean hasBegun(ClusterBackup cluster) {
-        if (cluster.origin() == null || (cluster.hasRestore() && request.untilMs() >= cluster.sinceMs())) {
+        final Origin origin = cluster.origin();
+        if (origin == null) {
+            return true;
+        }
+        // The former writer and the restore agree that the time is earlier, whatever this cluster's writer has stored.
+        if (request.untilMs() <= origin.ancestors().get(0).lastPointMs() && request.untilMs() < origin.restoredMs()) {
+            return false;
+        }
+        if (cluster.hasRestore() && request.untilMs() >= cluster.sinceMs()) {
             return true;
         }
         if (cluster.last() == null) {

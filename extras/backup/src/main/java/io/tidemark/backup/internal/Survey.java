@@ -32,7 +32,7 @@ public final class Survey {
         nowMs = System.currentTimeMillis();
         clusters = all.stream()
                 .filter(cluster -> cluster.last() != null || cluster.damage() != null)
-                .sorted(Comparator.comparing((ClusterBackup cluster) -> history.successorOf(cluster) != null)
+                .sorted(Comparator.comparing(this::hasSuccessor)
                         .thenComparing(this::isInFuture)
                         .thenComparing(Survey::latestMs, Comparator.reverseOrder()))
                 .toList();
@@ -45,6 +45,10 @@ public final class Survey {
                                     + "; check that its writer runs",
                             null));
         }
+    }
+
+    private boolean hasSuccessor(ClusterBackup cluster) {
+        return history.successorOf(cluster) != null;
     }
 
     /** A backup of which nothing can be read may be the latest. */
@@ -61,10 +65,15 @@ public final class Survey {
         return last != null && Math.max(last.timeMs(), last.completeMs()) > nowMs + SKEW_MS;
     }
 
-    /** Describes the backups whose last point can be read. Damage is an error only if that leaves none. */
+    /**
+     * Describes the backups whose last point can be read. Damage is an error only if that leaves none. Their order does
+     * not depend on this host's clock, because callers expect the latest first.
+     */
     public List<BackupDescription> descriptions() {
         final List<BackupDescription> found = clusters.stream()
                 .filter(cluster -> cluster.damage() == null)
+                .sorted(Comparator.comparing(this::hasSuccessor)
+                        .thenComparing(Survey::latestMs, Comparator.reverseOrder()))
                 .flatMap(cluster -> Stream.ofNullable(cluster.description()))
                 .toList();
         for (ClusterBackup cluster : clusters) {
@@ -81,7 +90,7 @@ public final class Survey {
 
     public List<BackupStatus> statuses() {
         return clusters.stream()
-                .map(cluster -> status(cluster, history.successorOf(cluster) == null))
+                .map(cluster -> status(cluster, !hasSuccessor(cluster)))
                 .toList();
     }
 

@@ -373,6 +373,20 @@ class BackupSuccessionTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
+    void shouldNotBeMisdirectedByAClockThatWasBehind() throws InterruptedException {
+        final Cluster next = restored();
+        backUp(next, Duration.ofDays(-30));
+        final Cluster target = empty();
+
+        assertEquals(idOf(next), choiceFor(target));
+        assertEquals(idOf(next), store.describe().clusterId());
+        assertEquals(
+                first.clusterId(),
+                store.restore().until(first.lastPoint()).plan(target.client()).clusterId());
+    }
+
+    @Test
     void shouldPutAnUnrelatedClusterWithAFutureTimeLastAndNameAnOldDirectory() throws InterruptedException {
         final BackupDescription old = backUp(empty(), Duration.ofDays(-8));
         final BackupDescription ahead = backUp(empty(), Duration.ofDays(30));
