@@ -141,7 +141,7 @@ public final class Survey {
         }
         if (last != null && !cluster.equals(clusters.get(0)) && nowMs - last.timeMs() > last.keepMs()) {
             notes.add("the last point is older than the time to keep points, and nothing deletes a former cluster's"
-                    + " backup; if you no longer need it, delete the directory " + cluster.location());
+                    + " backup; " + adviceOnFormer(cluster));
         }
         return new BackupStatus(
                 cluster.id(),
@@ -150,5 +150,12 @@ public final class Survey {
                 successor == null ? null : successor.id(),
                 List.copyOf(notes),
                 List.copyOf(problems));
+    }
+
+    private String adviceOnFormer(ClusterBackup former) {
+        final ClusterBackup current = clusters.get(0);
+        return current.damage() == null && current.hasRecords() && !history.isCatchingUp(current)
+                ? "if you no longer need it, delete the directory " + former.location()
+                : "while the current one is damaged or incomplete, keep the directory " + former.location();
     }
 }

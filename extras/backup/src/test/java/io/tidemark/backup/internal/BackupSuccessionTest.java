@@ -14,6 +14,7 @@ import io.tidemark.backup.BackupStatus;
 import io.tidemark.backup.BackupVerification;
 import io.tidemark.backup.Restore;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -319,6 +320,26 @@ class BackupSuccessionTest extends OneBroker {
         assertEquals(cluster.dump("orders"), cluster.dump("copy"));
     }
 
+    @SuppressWarnings("unchecked") // The store's hook declares no exception.
+    private static <T extends Exception> void denyListing() throws T {
+        throw (T) new AccessDeniedException("objects/");
+    }
+
+    @Test
+    void shouldRestoreWithoutTheRightToListTheObjects() {
+        try (FaultyStore.Faults bucket = new FaultyStore.Faults(store.directory)) {
+            bucket.beforeListing = BackupSuccessionTest::denyListing;
+
+            final Restore plan =
+                    Restore.builder(bucket.location()).topic("orders", "copy").plan(cluster.client());
+            plan.run();
+
+            assertHas(plan.notes(), "cannot be listed");
+            assertEquals(List.of(), BackupStatus.read(bucket.location()).get(0).problems());
+        }
+        assertEquals(cluster.dump("orders"), cluster.dump("copy"));
+    }
+
     @Test
     @Tag("long")
     void shouldCountThePointsOfAWriterThatKnowsNoOrigin() throws InterruptedException, IOException {
@@ -387,7 +408,8 @@ class BackupSuccessionTest extends OneBroker {
     }
 
     @Test
-    void shouldPutAnUnrelatedClusterWithAFutureTimeLastAndNameAnOldDirectory() throws InterruptedException {
+    void shouldPutAnUnrelatedClusterWithAFutureTimeLastAndNameAnOldDirectory()
+            throws InterruptedException, IOException {
         final BackupDescription old = backUp(empty(), Duration.ofDays(-8));
         final BackupDescription ahead = backUp(empty(), Duration.ofDays(30));
 
@@ -400,5 +422,7 @@ class BackupSuccessionTest extends OneBroker {
         assertHas(statuses.get(1).notes(), "delete the directory " + old.location());
         assertNull(statuses.get(1).succeededBy());
         assertFalse(statuses.get(2).problems().isEmpty());
+        damage(first, "missing manifest");
+        assertHas(BackupStatus.read(store.location).get(1).notes(), "keep the directory " + old.location());
     }
 }

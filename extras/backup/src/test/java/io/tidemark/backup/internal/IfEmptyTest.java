@@ -11,6 +11,7 @@ import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.Restore;
 import java.io.IOException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -146,7 +147,7 @@ class IfEmptyTest extends OneBroker {
     }
 
     @Test
-    void shouldFailBesideADamagedOrAmbiguousBackup() throws InterruptedException, IOException {
+    void shouldFailBesideADamagedDeniedOrAmbiguousBackup() throws InterruptedException, IOException {
         cluster.fill("orders", "a", 10);
         final Path manifest = Path.of(backUp().location(), "manifest");
         loseVolume();
@@ -154,6 +155,11 @@ class IfEmptyTest extends OneBroker {
         Files.delete(manifest);
         assertStartFails("manifest");
         Files.write(manifest, intact);
+        try (FaultyStore.Faults bucket = new FaultyStore.Faults(store.directory)) {
+            bucket.failure = new AccessDeniedException("manifest");
+            final Restore.Builder denied = Restore.builder(bucket.location()).ifEmpty();
+            assertThrows(BackupException.class, () -> denied.plan(cluster.client()));
+        }
 
         cluster.admin().createTopic("orders", 1, 1);
         cluster.fill("orders", "b", 10);
