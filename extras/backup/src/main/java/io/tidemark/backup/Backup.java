@@ -127,8 +127,8 @@ public final class Backup implements AutoCloseable {
     }
 
     /**
-     * Makes a last restore point, stops, and lets another instance take over. If that point is not complete within 4
-     * seconds, it logs a warning. It returns after 6 seconds at most, also if the store hangs. To wait longer, call
+     * Makes a last restore point, stops, and lets another instance take over. If that point is not complete within 5
+     * seconds, it logs a warning. It returns after 7 seconds at most, also if the store hangs. To wait longer, call
      * {@link #flush} first. While another instance writes, this one makes no point, and does not warn.
      *
      * <p>Does not close the client, which must still be open for the last point. Keeps the interrupt flag. Idempotent.

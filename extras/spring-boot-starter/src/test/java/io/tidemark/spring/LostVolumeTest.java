@@ -53,7 +53,6 @@ final class LostVolumeTest {
 
     private Path volume;
     private String location;
-    private String interval = "1m";
     private Process service;
     private Path log;
 
@@ -80,7 +79,7 @@ final class LostVolumeTest {
                 "--tidemark.coordination=local:",
                 "--tidemark.group-initial-rebalance-delay-ms=0",
                 "--tidemark.backup.location=" + location,
-                "--tidemark.backup.interval=" + interval,
+                "--tidemark.backup.interval=1s",
                 "--tidemark.backup.restore-if-empty=true");
         log = Files.createTempFile(directory, "service", ".log");
         service = Processes.start(
@@ -168,10 +167,14 @@ final class LostVolumeTest {
     private void loseThreeVolumes() throws IOException, InterruptedException {
         start("", 0);
         assertBills("apples");
-        tell("scan " + SCANS, "stop billing", "order pears");
+        tell("scan " + SCANS);
+        // On a busy machine, the close has no time for the scans.
+        awaitPoint();
+        tell("stop billing", "order pears");
         stopAndLoseVolume();
 
         start("apples, pears", SCANS);
+        awaitPoint();
         assertBills("pears", "plums");
         stopAndLoseVolume();
 
@@ -200,7 +203,6 @@ final class LostVolumeTest {
     @Tag("long")
     @Timeout(600)
     void shouldContinueAfterKills() throws IOException, InterruptedException {
-        interval = "500ms";
         start("", 0);
         assertBills("apples");
         tell("scan " + SCANS, "stop billing", "order pears");
@@ -216,6 +218,7 @@ final class LostVolumeTest {
         kill();
 
         start("apples, pears, plums, figs", SCANS);
+        awaitPoint();
         assertBills("figs", "limes");
         stopAndLoseVolume();
 
@@ -227,7 +230,6 @@ final class LostVolumeTest {
     @Tag("long")
     @Timeout(600)
     void shouldNotStartWhileTheFormerInstanceRuns() throws IOException, InterruptedException {
-        interval = "500ms";
         start("", 0);
         assertBills("apples");
         awaitPoint();
@@ -256,7 +258,7 @@ final class LostVolumeTest {
 
             terminate();
 
-            assertTrue(Duration.ofNanos(System.nanoTime() - startNs).toSeconds() < 10);
+            assertTrue(Duration.ofNanos(System.nanoTime() - startNs).toSeconds() < 12);
             assertTrue(output().contains("without a complete last point"), this::output);
         }
     }

@@ -40,6 +40,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
+import org.springframework.util.FileSystemUtils;
 
 /** A service with {@code tidemark.backup.restore-if-empty}. Only a start and a close make a point. */
 @Tag("slow")
@@ -231,6 +232,16 @@ final class RestoreAtStartTest {
     }
 
     @Test
+    void shouldNotStartEmptyBesideADamagedBackup() throws IOException {
+        service("lost").run(context -> bill(context, "pears"));
+        FileSystemUtils.deleteRecursively(
+                Path.of(Backup.describe(location().toString()).get(0).location(), "objects"));
+
+        assertStartFails("new", "missing");
+        assertStartFails("new", "missing");
+    }
+
+    @Test
     void shouldStartWithItsOwnRecordsIfAnOldVolumeReturns() {
         service("old").run(context -> bill(context, "pears"));
         service("new").run(context -> bill(context, "plums"));
@@ -240,6 +251,7 @@ final class RestoreAtStartTest {
             context.getBean(Backup.class).flush(DEADLINE);
         });
 
+        assertTrue(warnings.toString().contains("the backup has forked"), warnings::toString);
         assertEquals(2, Backup.describe(location().toString()).size());
         assertStartFails("third", "--cluster");
     }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The time since a continuous backup began to close. Docker kills a process 10 seconds after SIGTERM, and the
- * application needs a part of that, so the last limit is well below it. Thread-safe.
+ * application needs a part of that, so the last limit is below it. Thread-safe.
  */
 final class CloseTimes {
     /** What must have ended, and how many milliseconds after the close began. */
@@ -16,13 +16,13 @@ final class CloseTimes {
         /** The check whether the writer has gone, by an instance that does not write. */
         STANDBY(1_000),
         /** The copying. The point then has what was copied. */
-        COPY(2_500),
+        COPY(4_000),
         /** The upload of the point. */
-        POINT(4_000),
+        POINT(5_000),
         /** The removal of the lease. */
-        LEASE(5_000),
+        LEASE(6_000),
         /** The removal of the local files. Only a store that ignores interrupts keeps the thread longer. */
-        THREAD(6_000);
+        THREAD(7_000);
 
         private final long ns;
 

@@ -25,10 +25,11 @@ final class Flushes {
         }
 
         /**
-         * With a backlog or with transactions, each point may be behind its own cut, and yet have all of an earlier
-         * one. The caller's clock is not used, so that a clock that is set back cannot make an old cut seem new.
+         * Judges the point of a round that began after the request. With a backlog or with transactions, each point may
+         * be behind its own cut, and yet have all of an earlier one. The caller's clock is not used, so that a clock
+         * that is set back cannot make an old cut seem new.
          */
-        private boolean isServedBy(BackupDescription point) {
+        boolean isServedBy(BackupDescription point) {
             if (firstPoint == null) {
                 firstPoint = point.lastPoint();
             }

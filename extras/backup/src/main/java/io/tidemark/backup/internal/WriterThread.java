@@ -51,6 +51,7 @@ public final class WriterThread {
     private final Runner runner = new Runner("tidemark-backup", Runner.DETACHED);
     private final Thread thread = runner.newThread(this::run, this::cleanUp);
     private final Flushes flushes = new Flushes();
+    private final Flushes.Request lastPoint = new Flushes.Request();
     private final CloseTimes closing = new CloseTimes();
     private final Signal wakeUp = new Signal();
     private volatile @Nullable Writer writer;
@@ -144,9 +145,9 @@ public final class WriterThread {
     private void runUntilClose() throws InterruptedException {
         long pauseNs = PAUSE_NS_MIN;
         while (!closing.hasBegun()) {
-            final List<Flushes.Request> served = flushes.beforeRound();
-            final long nextNs = attempt(served);
-            if (flushes.hasAnyOf(served)) {
+            final List<Flushes.Request> waiting = flushes.beforeRound();
+            final long nextNs = attempt();
+            if (flushes.hasAnyOf(waiting)) {
                 // Of two instances that flush together, one then has the time to finish before the other takes over.
                 final long randomNs = ThreadLocalRandom.current().nextLong(pauseNs / 2, pauseNs);
                 wakeUp.await(closing::hasBegun, Math.min(randomNs, nextNs - System.nanoTime()));
@@ -160,10 +161,8 @@ public final class WriterThread {
 
     /** Tries again while there is time, because a leader may be restarting, or the store may have throttled. */
     private void makeLastPoint() throws InterruptedException {
-        final Flushes.Request last = flushes.add();
-        for (long pauseNs = PAUSE_NS_MIN; !closing.isPast(Limit.COPY); pauseNs *= 2) {
-            var unused = attempt(flushes.beforeRound());
-            hasLastPoint = last.result().isDone();
+        for (long pauseNs = PAUSE_NS_MIN; !hasLastPoint && !closing.isPast(Limit.COPY); pauseNs *= 2) {
+            var unused = attempt();
             if (hasLastPoint || isStandby || pauseNs >= closing.leftNs(Limit.COPY)) {
                 return;
             }
@@ -172,12 +171,12 @@ public final class WriterThread {
     }
 
     /** Takes a step, and returns the {@link System#nanoTime} of the next regular one. */
-    private long attempt(List<Flushes.Request> served) throws InterruptedException {
+    private long attempt() throws InterruptedException {
         final long intervalNs = settings.interval().toNanos();
         final long nextNs = System.nanoTime() + intervalNs;
         try {
             runner.step();
-            step(served, nextNs);
+            step(nextNs);
             retryNs = RETRY_NS_MIN;
             return nextNs;
         } catch (ClientClosedException e) {
@@ -197,20 +196,23 @@ public final class WriterThread {
         }
     }
 
-    private void step(List<Flushes.Request> served, long nextNs) throws InterruptedException {
-        final Limit copyLimit = closing.hasBegun() ? Limit.COPY : Limit.EARLIER_ROUND;
-        final boolean disregardsLease = mustTakeOver || (!served.isEmpty() && !closing.hasBegun());
+    private void step(long nextNs) throws InterruptedException {
+        final boolean disregardsLease = mustTakeOver || (!flushes.isEmpty() && !closing.hasBegun());
         final Writer current = writer == null ? takeOver(disregardsLease) : writer;
         if (current == null) {
             return;
         }
-        current.endCopiesWhen(() -> closing.isPast(copyLimit));
+        // Only now, because a takeover can last seconds, and the round then serves those that came meanwhile.
+        final List<Flushes.Request> served = flushes.beforeRound();
+        final boolean isLast = closing.hasBegun();
+        current.endCopiesWhen(() -> closing.isPast(isLast ? Limit.COPY : Limit.EARLIER_ROUND));
         final BackupDescription description = current.round(nextNs);
         final long pointNs = System.nanoTime();
         progressNs = pointNs;
         age.countFrom(current.ageFromMs());
         reports.onPoint(description);
         flushes.onPoint(served, description);
+        hasLastPoint = isLast && lastPoint.isServedBy(description);
         if (!closing.hasBegun()) {
             current.endCopiesWhen(
                     () -> closing.hasBegun() || (!flushes.isEmpty() && System.nanoTime() - pointNs > RENEWAL_NS_MIN));

@@ -22,6 +22,7 @@ import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.log.RemoteLog;
+import io.tidemark.log.RemoteSummary;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,8 +45,8 @@ import org.slf4j.LoggerFactory;
 /** Points that a flush or the close asks for. The interval is so long that no test gets a second regular one. */
 @Tag("slow")
 class FlushAndCloseTest extends OneBroker {
-    /** The 6 s of the close, and time for a busy machine. */
-    private static final Duration CLOSE_MAX = Duration.ofSeconds(9);
+    /** The 7 s of the close, and time for a busy machine. */
+    private static final Duration CLOSE_MAX = Duration.ofSeconds(10);
 
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.backup");
     private final List<String> warnings = new CopyOnWriteArrayList<>();
@@ -93,10 +94,14 @@ class FlushAndCloseTest extends OneBroker {
         assertEquals(cluster.dump("orders"), store.restored(cluster, "orders", point));
     }
 
-    private boolean isLeased() {
+    private RemoteSummary journal() {
         try (RemoteLog journal = RemoteLog.open(store.describe().location())) {
-            return Journal.isLeased(journal.describe(), System.currentTimeMillis());
+            return journal.describe();
         }
+    }
+
+    private boolean isLeased() {
+        return Journal.leaseMs(journal()) > 0;
     }
 
     private void assertClosesWithAWarning(Backup backup, String cause) {
@@ -247,6 +252,21 @@ class FlushAndCloseTest extends OneBroker {
     }
 
     @Test
+    void shouldNotTakeOverAgainFromAWriterWhoseClockIsBehind() throws InterruptedException {
+        final LeaseWatch watch = new LeaseWatch(store.settings().clock());
+        try (Writer other = store.writer(cluster)) {
+            Store.round(other);
+            store.advanceClock(Duration.ofHours(1));
+            assertFalse(watch.isLeased(journal()));
+
+            watch.onFenced();
+
+            assertTrue(watch.isLeased(journal()));
+        }
+    }
+
+    @Test
+    @Tag("long")
     void shouldKeepWhatItCanCopyIfATransactionStaysOpen() throws InterruptedException {
         cluster.admin().createTopic("bills", 1, 1);
         final Backup backup = startWriter(store);
@@ -315,6 +335,23 @@ class FlushAndCloseTest extends OneBroker {
                 assertTrue(warnings.toString().contains(other.address()), warnings::toString);
                 assertTrue(backup.age().toSeconds() >= 1);
             }
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void shouldGiveUpTheLeaseOfAClusterThatStaysSilent() {
+        final ClientConfig impatient =
+                ClientConfig.builder().requestTimeout(Duration.ofSeconds(1)).build();
+        final Client client = Client.connect(cluster.brokers.broker(1).address(), impatient);
+        try (Backup backup = store.backup().interval(Duration.ofMillis(100)).start(client);
+                client) {
+            await("a point", () -> backup.isWriter() && hasPoint());
+
+            cluster.brokers.stop(1);
+
+            await("the removal of the lease", () -> !isLeased());
+            assertFalse(backup.isWriter());
         }
     }
 

@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
             "Continues the cluster's backup at the location, and takes it over from any other writer. Prints a line "
                     + "for each restore point. After the first, it outlasts failures of the store and the cluster, "
                     + "and logs a warning for them. If a new cluster replaces a lost one, it continues with the new "
-                    + "one. On SIGTERM it makes a last point, if that takes at most 4 seconds.",
+                    + "one. On SIGTERM it makes a last point, if that takes at most 5 seconds.",
             "With --once, exit code 1 when the backup lacks something that was committed before the command began."
         })
 final class BackupRunCommand extends LocationCommand {
