@@ -1,6 +1,7 @@
 package io.tidemark.backup;
 
 import io.tidemark.backup.internal.BackupStore;
+import io.tidemark.backup.internal.Survey;
 import io.tidemark.backup.internal.Verifier;
 import io.tidemark.backup.internal.Writer;
 import io.tidemark.backup.internal.WriterClock;
@@ -61,12 +62,14 @@ public final class Backup implements AutoCloseable {
      * Describes the backup of each cluster that has a restore point at a location. Downloads no records, and does not
      * disturb a writer. If only some can be read, it logs a warning for each of the others.
      *
-     * @return at least one, with the latest restore point first
+     * @return at least one, with the latest restore point first. Those that another cluster has succeeded by a restore
+     *     come last
      * @throws BackupException if the store cannot be read, or has no restore point
+     * @see BackupStatus
      */
     public static List<BackupDescription> describe(String location) {
         try (BackupStore store = BackupStore.open(location)) {
-            return store.describe();
+            return new Survey(store, "").descriptions();
         }
     }
 
