@@ -64,7 +64,7 @@ final class ManualTest {
         }
 
         assertTrue(pages.contains("tutorial.md"));
-        assertTrue(words <= 10_000, "words=" + words);
+        assertTrue(words <= 10_500, "words=" + words);
     }
 
     @Test

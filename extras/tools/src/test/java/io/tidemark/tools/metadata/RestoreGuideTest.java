@@ -88,6 +88,11 @@ class RestoreGuideTest {
             send(client, "plums");
             follow("Turn it on");
             follow("Watch it");
+            int port = Ports.findFree(1);
+            replacements.put("drill", root.resolve("drill").toString());
+            replacements.put("19092", Integer.toString(port));
+            replacements.put("127.0.0.1:19092", "127.0.0.1:" + port);
+            follow("Try a restore");
             client.admin().deleteTopic("invoices");
 
             follow("Restore a deleted topic");
