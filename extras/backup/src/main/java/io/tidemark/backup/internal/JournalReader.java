@@ -219,7 +219,7 @@ final class JournalReader implements AutoCloseable {
         return point;
     }
 
-    /** Returns the last point below an offset. Without the manifest, a search from the end needs {@code skipsDamage}. */
+    /** Returns the last point below an offset. Without a manifest, the very last one needs {@code skipsDamage}. */
     @Nullable
     Point before(long endOffset, boolean skipsDamage) {
         if (manifestProblem != null && !skipsDamage && endOffset >= summary.endOffset()) {

@@ -85,6 +85,7 @@ class GracePeriodTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
     void shouldLastAQuarterOfKeepAndAtMostADay() throws InterruptedException {
         store.backup().runOnce(cluster.client());
         assertEquals(Duration.ofDays(1), gracePeriod());

@@ -103,6 +103,7 @@ class UnreadableManifestTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
     void shouldKeepThePointsBeforeAnObjectThatIsLostToo() throws Exception {
         addPoints(4);
         keepSaved(1);
@@ -126,6 +127,7 @@ class UnreadableManifestTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
     void shouldPassOverTheObjectOfAFencedWriter() throws Exception {
         addPoints(1);
         final byte[] before = Files.readAllBytes(journal.resolve("manifest"));

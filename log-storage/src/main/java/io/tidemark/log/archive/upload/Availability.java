@@ -20,7 +20,7 @@ public record Availability(List<DamagedObjectException> damage, int requests) {
     /** A page lists this many objects. */
     private static final int OBJECTS_PER_REQUEST = 64;
 
-    /** Checks the offsets from {@code fromOffset} up to {@code toOffset}, and stops after {@code damageMax} findings. */
+    /** Checks a range of offsets, whose end is exclusive, and stops after {@code damageMax} findings. */
     public static Availability check(ObjectStore store, long fromOffset, long toOffset, int damageMax)
             throws IOException {
         final Manifest manifest = Audit.currentManifest(store);

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class Inspection {
     /** How closely objects are examined. */
     enum Depth {
-        /** A listing finds missing objects, and may show their sizes and storage classes. Pages are verified on the way. */
+        /** A listing finds missing objects, and often wrong sizes and cold ones. Pages are verified on the way. */
         KEYS,
         /** The index is at the end of an object, so it finds truncated ones. */
         INDEXES,

@@ -67,7 +67,8 @@ public final class MissingManifest {
         NoArchive(String problem) {
             super(
                     problem
-                            + "; check the location, and that the store is mounted; a lost manifest can be replaced with "
+                            + "; check the location, and that the store is mounted;"
+                            + " a lost manifest can be replaced with "
                             + LOCAL_FILE,
                     null);
             this.problem = problem;

@@ -60,9 +60,9 @@ public record RebuiltManifest(Manifest manifest, @Nullable String version) {
     }
 
     /**
-     * Returns the stored manifest with the parts of a merged object or of a page that the store lacks, or null if it has
-     * none of them. A tool that lists a location at 12:00 and copies its manifest at 12:20 has copied the parts, and not
-     * the object into which the writer has merged them at 12:10. Both have the same records.
+     * Returns the stored manifest with the parts of a merged object or of a page that the store lacks, or null if it
+     * has none of them. A tool that lists a location at 12:00 and copies its manifest at 12:20 has copied the parts,
+     * and not the object into which the writer has merged them at 12:10. Both have the same records.
      */
     public static @Nullable RebuiltManifest withPartsOf(ObjectStore store, Entry missing) throws IOException {
         final Entry.Key key = Entry.Key.parse(missing.key());
