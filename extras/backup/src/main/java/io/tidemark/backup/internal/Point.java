@@ -161,10 +161,10 @@ final class Point {
         return partitions().stream().mapToLong(PartitionBackup::completeMs).reduce(groupsMs, Math::min);
     }
 
-    /** Returns the time from which the backup's age counts. */
+    /** Returns the time from which the backup's age counts. No point is known to be whole while objects are lost. */
     long ageFromMs() {
         final long completeMs = completeMs();
-        return completeMs == 0 ? createdMs : completeMs;
+        return completeMs == 0 || damagedBelow > firstNeeded() ? createdMs : completeMs;
     }
 
     boolean isBehind() {
