@@ -118,6 +118,22 @@ class UnavailableObjectsTest extends OneBroker {
     }
 
     @Test
+    void shouldCountTheAgeFromTheFirstRunUntilTheRecordsAreCopiedAgain() throws Exception {
+        final BackupDescription first = faulty.backup().runOnce(cluster.client());
+        faulty.backup().runOnce(cluster.client());
+        damage("Glacier");
+        try (Writer writer = faulty.writer(cluster)) {
+            assertTrue(round(writer).isDamaged());
+            assertTrue(writer.ageFromMs() <= first.lastPoint().toEpochMilli());
+
+            renew(writer);
+
+            assertFalse(round(writer).isDamaged());
+            assertTrue(writer.ageFromMs() > first.lastPoint().toEpochMilli());
+        }
+    }
+
+    @Test
     void shouldAcceptAnObjectThatWasRestoredFromGlacier() throws Exception {
         final BackupDescription first = faulty.backup().runOnce(cluster.client());
         faults.restored.add(damage("Glacier"));
@@ -128,6 +144,7 @@ class UnavailableObjectsTest extends OneBroker {
     }
 
     @Test
+    @Tag("long")
     void shouldNotReportObjectsThatTheWriterMergesAndDeletesDuringTheCheck() throws InterruptedException {
         cluster.admin().deleteTopic("orders");
         final Runnable runs = () -> {
