@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * Restore.builder("s3://bucket/shop").topic("orders").plan(client).run();
  * }</pre>
  *
- * <p>A restore writes only to a topic that is missing, has never had a record, or is its own unfinished work. It changes
- * no restore point, and the backup's writer may keep running. If it is interrupted, the same request continues it from
- * the same restore point. The offsets of the group {@code tidemark-restore} mark the unfinished topics.
+ * <p>A restore writes only to a topic that is missing, has never had a record, or is its own unfinished work. It
+ * changes no restore point, and the backup's writer may keep running. If it is interrupted, the same request continues
+ * it from the same restore point. The offsets of the group {@code tidemark-restore} mark the unfinished topics.
  *
  * <p>A restore of all topics into another cluster stores at the location which cluster it continues. Once the new
  * cluster has a complete point there, later restores take its backup, and use the former one for earlier times.

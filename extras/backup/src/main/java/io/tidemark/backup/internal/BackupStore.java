@@ -1,6 +1,5 @@
 package io.tidemark.backup.internal;
 
-import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.log.archive.upload.Entry;
 import io.tidemark.log.archive.upload.Manifest;
@@ -240,10 +239,6 @@ public final class BackupStore implements AutoCloseable {
                     null);
         }
         return ids;
-    }
-
-    public List<BackupDescription> describe() {
-        return new Survey(this, "").descriptions();
     }
 
     private BackupException failed(String what, IOException cause) {
