@@ -144,6 +144,8 @@ final class PackagingIT {
                 host + jdk,
                 "-Xmx128m",
                 "-Dtidemark.data-directory=" + directory.resolve(host + jdk),
+                "-Dtidemark.backup.location=" + directory.resolve("backup-" + host + jdk),
+                "-Dtidemark.backup.restore-if-empty=true",
                 "-jar",
                 HOSTS + "/spring-boot/" + host + "/target/host.jar");
 
@@ -156,11 +158,14 @@ final class PackagingIT {
                 "Receipt[sold=3]",
                 "\"state\":\"READY\"",
                 "\"name\":\"tidemark.machine.lag\"",
+                "the cluster starts empty",
+                "\"name\":\"tidemark.backup.age.seconds\"",
                 "listener received from @PostConstruct",
                 "request during shutdown: offset=1",
                 "sent from @PreDestroy: offset=2")) {
             assertTrue(output.contains(line), () -> line + " is missing:\n" + output);
         }
+        assertFalse(output.contains("last point") || output.contains("BeanPostProcessorChecker"), output);
     }
 
     @Test

@@ -41,6 +41,8 @@ public class BootHost {
                     get(server + "/actuator/metrics/tidemark.broker.running").join());
             System.out.println(
                     get(server + "/actuator/metrics/tidemark.machine.lag").join());
+            System.out.println(get(server + "/actuator/metrics/tidemark.backup.age.seconds")
+                    .join());
             System.out.println("listener received "
                     + context.getBean(KafkaUser.class).received.join());
             inFlight = get(server + "/slow");
