@@ -74,6 +74,7 @@ final class LostVolumeTest {
     private void launch() throws IOException {
         List<String> arguments = List.of(
                 "--logging.level.root=WARN",
+                "--logging.level.io.tidemark.backup=INFO",
                 "--tidemark.broker-id=1",
                 "--tidemark.data-directory=" + volume,
                 "--tidemark.coordination=local:",
@@ -236,6 +237,11 @@ final class LostVolumeTest {
         Process former = service;
         try {
             volume = directory.resolve("other");
+            launch();
+            awaitOutput("the restore waits");
+            terminate();
+            assertTrue(output().contains("was interrupted"), this::output);
+
             launch();
 
             awaitOutput("APPLICATION FAILED TO START");

@@ -21,7 +21,7 @@ final class ClusterWatch implements AutoCloseable {
 
     private final ClusterOptions options;
     private final String clusterId;
-    private final BlockingQueue<ClientClosedException> failures = new ArrayBlockingQueue<>(1);
+    private final BlockingQueue<ClientClosedException> failures = new ArrayBlockingQueue<>(2);
 
     /** Has a shorter timeout than the watched client. */
     private final Client probe;
@@ -30,8 +30,8 @@ final class ClusterWatch implements AutoCloseable {
         this.options = options;
         this.clusterId = idOf(watched);
         this.probe = options.connect(REQUEST_TIMEOUT);
-        watched.onFailure(failures::offer);
-        probe.onFailure(failures::offer);
+        watched.onFailure(failures::add);
+        probe.onFailure(failures::add);
     }
 
     private static String idOf(Client client) {

@@ -16,7 +16,17 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Each start has an empty data directory, and the same database. */
 @Tag("slow")
 @Tag("long")
-final class RestoredOutboxTest extends DatabaseCase {
+final class RestoreWithDatabaseTest extends DatabaseCase {
+    @Test
+    void shouldRejectARestoreWithASharedCoordinationStore() {
+        assertFails(
+                "needs one embedded broker with tidemark.coordination=local:",
+                Object.class,
+                "--tidemark.coordination=datasource:orders",
+                "--tidemark.backup.location=" + directory.resolve("unused"),
+                "--tidemark.backup.restore-if-empty=true");
+    }
+
     @Test
     void shouldReportTheRowsThatWaitForTheLostCluster() {
         String[] settings = {
