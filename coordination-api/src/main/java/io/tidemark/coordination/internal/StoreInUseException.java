@@ -6,6 +6,7 @@ import io.tidemark.coordination.CoordinationException;
 public final class StoreInUseException extends CoordinationException {
     private static final long serialVersionUID = 1L;
 
+    /** The message names the directory. */
     public StoreInUseException(String message) {
         super(message);
     }

@@ -147,8 +147,8 @@ final class SnapshotLoader implements AutoCloseable {
 
     /**
      * A snapshot's request is a record of the commands topic. If that topic ends at 100 and the snapshot is at 150, the
-     * topic is from an earlier point. An earlier snapshot is no way out: when new commands have passed 150, the next host
-     * would start from the state that the lost commands had made.
+     * topic is from an earlier point. An earlier snapshot is no way out: when new commands have passed 150, the next
+     * host would start from the state that the lost commands had made.
      */
     private void requireCommandsReach(long offset, long logStart) {
         final TopicPartition commands = host.settings.commands();

@@ -23,7 +23,7 @@ public final class SettingsFile {
     public static final String POLICY = "cleanupPolicy";
     public static final String REMOTE = "remote";
 
-    private static final String GRACE_PERIOD = "remoteGracePeriod";
+    public static final String GRACE_PERIOD = "remoteGracePeriod";
 
     /** Counts the writes of the file, so that an older copy shows. Absent in the first. */
     private static final String GENERATION = "generation";

@@ -27,6 +27,7 @@ public final class UnadvisedCorruption extends CorruptLogException implements Ad
 
     /** Other messages include this text, and users know only the class of the API. */
     @Override
+    @SuppressWarnings("OverrideThrowableToString") // It changes the name, and not the message.
     public String toString() {
         return CorruptLogException.class.getName() + ": " + getMessage();
     }

@@ -81,10 +81,10 @@ final class Journal implements AutoCloseable {
         Log log = null;
         try {
             directory = new WorkDirectory(settings.workDirectory());
-            final RemoteSummary restored = Takeover.run(objects, directory.logDirectory(), settings.nowMs());
-            final Duration keep =
-                    settings.keep() == null && restored != null ? storedKeep(store, clusterId) : settings.keep();
-            log = Log.openShared(directory.logDirectory(), configOf(objects, keep), storeConfig());
+            final Duration grace =
+                    gracePeriodOf(settings.keep() == null ? storedKeep(store, clusterId) : settings.keep());
+            final RemoteSummary restored = Takeover.run(objects, directory.logDirectory(), settings.nowMs(), grace);
+            log = Log.openShared(directory.logDirectory(), configOf(objects, grace), storeConfig());
             final boolean isDamaged = restored != null && restored.lostOffsets() > 0;
             final Journal journal = new Journal(objects, directory, log, isDamaged, settings);
             log.onRemoteMessage((Advised.Listener) journal::onProblem);
@@ -102,6 +102,9 @@ final class Journal implements AutoCloseable {
     }
 
     private static @Nullable Duration storedKeep(BackupStore store, String clusterId) {
+        if (!store.hasJournal(clusterId)) {
+            return null;
+        }
         try (JournalReader reader = new JournalReader(store, clusterId)) {
             final Point last = reader.last(true);
             return last == null ? null : Duration.ofMillis(last.keepMs());
@@ -141,7 +144,7 @@ final class Journal implements AutoCloseable {
                 + objects.location() + ", key=" + Manifest.KEY;
     }
 
-    private static LogConfig configOf(JournalStore objects, @Nullable Duration keep) {
+    private static LogConfig configOf(JournalStore objects, Duration grace) {
         return LogConfig.builder()
                 .remote(objects)
                 .cleanupPolicy(CleanupPolicy.NONE)
@@ -149,7 +152,7 @@ final class Journal implements AutoCloseable {
                 .batchBytesMax(BATCH_BYTES_MAX)
                 .localRetentionBytes(0)
                 .remoteCacheBytes(BATCH_BYTES_MAX)
-                .remoteGracePeriod(gracePeriodOf(keep))
+                .remoteGracePeriod(grace)
                 .build();
     }
 

@@ -8,6 +8,7 @@ import io.tidemark.log.archive.upload.FullStore;
 import io.tidemark.log.archive.upload.Manifest;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,8 +19,12 @@ final class Takeover {
 
     private Takeover() {}
 
-    /** Returns null if the journal does not exist yet. */
-    static @Nullable RemoteSummary run(JournalStore objects, Path directory, long nowMs) {
+    /**
+     * Returns null if the journal does not exist yet.
+     *
+     * @param grace the new writer's grace period. The claim stores it, or the log would warn that its settings change
+     */
+    static @Nullable RemoteSummary run(JournalStore objects, Path directory, long nowMs, Duration grace) {
         try {
             final String problem = Journal.substituteUnreadableManifest(objects);
             final Manifest.Stored found = Manifest.read(objects.retrying());
@@ -29,7 +34,8 @@ final class Takeover {
             if (problem == null) {
                 // An archive's clock stands still between a writer and the next. A nightly job that runs for ten
                 // seconds would need 24 years for a grace period of a day, and would delete nothing until then.
-                objects.substitute(found.version(), found.manifest().agedUntil(nowMs));
+                objects.substitute(
+                        found.version(), found.manifest().agedUntil(nowMs).withGracePeriod(grace));
             }
             final RemoteSummary restored = restore(objects, directory);
             if (problem != null) {

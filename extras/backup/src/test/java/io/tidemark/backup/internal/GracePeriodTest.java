@@ -11,11 +11,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.Restore;
+import io.tidemark.log.Log;
 import io.tidemark.log.RemoteLog;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -90,10 +93,18 @@ class GracePeriodTest extends OneBroker {
         store.backup().runOnce(cluster.client());
         assertEquals(Duration.ofDays(1), gracePeriod());
 
-        store.backup().keep(Duration.ofHours(2)).runOnce(cluster.client());
-        store.backup().runOnce(cluster.client());
+        final List<String> warnings = new CopyOnWriteArrayList<>();
+        final Logger logger = Logger.getLogger(Log.class.getName());
+        logger.setFilter(record -> warnings.add(record.getMessage()));
+        try {
+            store.backup().keep(Duration.ofHours(2)).runOnce(cluster.client());
+            store.backup().runOnce(cluster.client());
+        } finally {
+            logger.setFilter(null);
+        }
 
         assertEquals(Duration.ofMinutes(30), gracePeriod());
+        assertEquals(List.of(), warnings);
     }
 
     /** Returns the size of the store, in which one of two copies has expired. */

@@ -10,6 +10,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -162,6 +163,13 @@ public record Manifest(
         final long passedMs = Math.max(0, Math.min(wallMs - clock.wallMs, SettingsFile.gracePeriodMs(settings)));
         final Clock later = new Clock(clock.archiveMs + passedMs, clock.storeMs, clock.wallMs);
         return new Manifest(sequence, writer, later, contents, settings, positions);
+    }
+
+    /** Returns this manifest with another grace period. */
+    public Manifest withGracePeriod(Duration period) {
+        final Map<String, String> next = new TreeMap<>(settings);
+        next.put(SettingsFile.GRACE_PERIOD, period.toString());
+        return new Manifest(sequence, writer, clock, contents, next, positions);
     }
 
     /** Returns the offset from which a later manifest has other objects, without those below its start. */
