@@ -109,9 +109,9 @@ final class History {
         final ClusterBackup own = find(targetId);
         final boolean prefersOwn = own != null && !isCatchingUp(own);
         return all().stream()
-                .filter(each -> prefersOwn && own != null && areRelated(each, own)
+                .filter(each -> (prefersOwn && own != null && areRelated(each, own))
                         ? each.id().equals(targetId)
-                        : !isCatchingUp(each) && successorOf(each) == null)
+                        : (!isCatchingUp(each) && successorOf(each) == null))
                 .toList();
     }
 

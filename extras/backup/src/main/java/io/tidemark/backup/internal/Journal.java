@@ -91,8 +91,9 @@ final class Journal implements AutoCloseable {
             journal.setNumber(LEASE, settings.leaseMs());
             return journal;
         } catch (RuntimeException | Error e) {
+            final WorkDirectory created = directory;
             try (objects;
-                    WorkDirectory unused = directory) {
+                    created) {
                 if (log != null) {
                     log.close();
                 }
