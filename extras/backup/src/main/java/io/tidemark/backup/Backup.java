@@ -185,8 +185,7 @@ public final class Backup implements AutoCloseable {
         }
 
         /**
-         * Leaves out the topics whose whole name matches a regular expression. Each call adds one. A matching group is
-         * left out only if the client may no longer describe it.
+         * Leaves out the topics whose whole name matches a regular expression. Each call adds one.
          *
          * @throws IllegalArgumentException if the expression is malformed
          */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param ends the partitions whose leaders have replied
  * @param belowMinIsr the partitions that have a leader, and commit nothing
  * @param commits by topic id; null if they could not be read
- * @param groupsProblem why all or some of them could not be read, or empty
+ * @param groupsProblem why they could not be read, or empty
  * @param unlisted the partitions that the cluster's description of their topic lacks
  */
 record Cut(

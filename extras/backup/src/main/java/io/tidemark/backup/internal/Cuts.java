@@ -9,7 +9,6 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.text.LogText;
 import io.tidemark.wire.GroupOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,7 +40,6 @@ final class Cuts {
     private static final int HEAP_PART = 16;
 
     private static final int GROUPS_AT_ONCE = 16;
-    private static final int GROUPS_SHOWN = 5;
 
     private final Admin admin;
     private final Leaders leaders;
@@ -74,12 +72,7 @@ final class Cuts {
         String groupsProblem = "";
         try {
             commits = readCommits();
-            if (!deniedGroups.isEmpty()) {
-                groupsProblem = "the backup's principal may no longer describe the groups "
-                        + LogText.escape(
-                                deniedGroups.stream().limit(GROUPS_SHOWN).toList())
-                        + "; grant the right again, or leave them out with --exclude";
-            }
+            rights.warnOfGroups(deniedGroups);
         } catch (ClientClosedException e) {
             throw e;
         } catch (TidemarkException | IllegalStateException e) {
@@ -172,7 +165,7 @@ final class Cuts {
         final Set<String> names = new TreeSet<>(admin.listConsumerGroups());
         point.topics().stream()
                 .flatMap(topic -> topic.commits().stream().map(TopicBackup.Commit::group))
-                .filter(group -> !names.contains(group) && settings.includes(group))
+                .filter(group -> !names.contains(group))
                 .forEach(names::add);
         final List<String> all = List.copyOf(names);
         final long bytesMax = Runtime.getRuntime().maxMemory() / HEAP_PART;

@@ -260,9 +260,8 @@ final class Point {
         groupsReason = reason;
     }
 
-    /** Takes the offsets of a cut. Their time counts only if the cut could read every group. */
-    void onGroups(long ofCutMs, Map<UUID, List<TopicBackup.Commit>> commits, boolean hasAll) {
-        groupsMs = hasAll ? ofCutMs : groupsMs;
+    void onGroups(long ofCutMs, Map<UUID, List<TopicBackup.Commit>> commits) {
+        groupsMs = ofCutMs;
         topics().forEach(topic -> topic.commits(commits.getOrDefault(topic.id(), topic.commits())));
     }
 

@@ -10,6 +10,7 @@ import io.tidemark.client.internal.agent.GroupCall;
 import io.tidemark.client.internal.agent.MetadataCall;
 import io.tidemark.client.internal.agent.MetadataReplyReader;
 import io.tidemark.client.internal.agent.ReplicaCall;
+import io.tidemark.text.LogText;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupRequest;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -38,6 +40,7 @@ final class Rights {
     /** By topic id: the {@link System#nanoTime} since which no broker has had a replica of a denied topic. */
     private final Map<UUID, Long> absentSinceNs = new HashMap<>();
 
+    private Set<String> deniedGroups = Set.of();
     private boolean hasProbed;
 
     Rights(WriterSettings settings) {
@@ -64,6 +67,21 @@ final class Rights {
                     String.join(" and ", kinds),
                     settings.location());
         }
+    }
+
+    /**
+     * Warns when the set of denied groups changes. They are not reported as behind, because a group that was deleted
+     * together with its rule looks the same, and would fail the backup's check for ever.
+     */
+    void warnOfGroups(Set<String> denied) {
+        if (!denied.isEmpty() && !denied.equals(deniedGroups)) {
+            LOG.warn(
+                    "the backup's principal may no longer describe some groups, so the backup keeps their last offsets:"
+                            + " location={}, groups={}; unless they were deleted, grant the right again",
+                    settings.location(),
+                    LogText.escape(Selection.shorten(List.copyOf(denied))));
+        }
+        deniedGroups = denied;
     }
 
     private static boolean isGroupDenied(ClientAgent.Context context, String group) {

@@ -212,10 +212,7 @@ final class Rounds {
             }
         }
         if (candidate.commits() != null) {
-            point.onGroups(
-                    candidate.timeMs(),
-                    candidate.commits(),
-                    candidate.groupsProblem().isEmpty());
+            point.onGroups(candidate.timeMs(), candidate.commits());
         }
         return true;
     }
@@ -228,7 +225,8 @@ final class Rounds {
 
     /** Begins a new copy of each partition whose newest copy is broken, too old, or began below an offset. */
     void planRenewals(long belowOffset) {
-        final long oldMs = settings.nowMs() - Math.max(RENEWAL_MS_MIN, point.keepMs());
+        // By the wall clock, a monthly job would make a copy at each run, and hold six until they have expired.
+        final long oldMs = point.clock().trustedMs() - Math.max(RENEWAL_MS_MIN, point.keepMs());
         for (PartitionBackup partition : point.partitions()) {
             final Copy next = partition.next();
             final Copy newest = next == null ? partition.copy() : next;

@@ -72,7 +72,7 @@ final class StoreErrors {
         // The log wraps the error of a full store in one with advice of its own.
         return FullStore.isFull((IOException) ofStore.get(0))
                 ? "its store is full: location=" + location + ", cause=" + textOf(ofStore.get(ofStore.size() - 1))
-                        + "; give the store more space, or lower --keep"
+                        + "; give the store more space"
                 : "location=" + location + ", cause=" + textOf(ofStore.get(0))
                         + "; check that the store is mounted and reachable, and its permissions";
     }

@@ -62,7 +62,7 @@ final class Takeover {
                 }
                 LOG.warn(
                         "the backup's store is full, so replaced and expired objects were deleted early: location={};"
-                                + " give the store more space, or lower --keep",
+                                + " give the store more space",
                         objects.location());
                 return archive.restore(directory);
             }

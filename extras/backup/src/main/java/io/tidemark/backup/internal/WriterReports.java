@@ -83,9 +83,17 @@ final class WriterReports {
         }
     }
 
-    /** Thread-safe. */
-    void onCloseWithoutPoint() {
-        log("the backup has closed without a complete last point, so it may lack the latest records and offsets");
+    /** {@code otherCluster} is the client's warning of another cluster at its addresses, or empty. Thread-safe. */
+    void onCloseWithoutPoint(String otherCluster) {
+        if (otherCluster.isEmpty()) {
+            log("the backup has closed without a complete last point, so it may lack the latest records and offsets");
+        } else {
+            LOG.warn(
+                    "the former cluster's backup ends without a last point, because another cluster has its address:"
+                            + " location={}, ageSeconds={}",
+                    settings.location(),
+                    age.get().toSeconds());
+        }
     }
 
     private void warn(String what) {

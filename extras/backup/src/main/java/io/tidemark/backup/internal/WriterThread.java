@@ -330,7 +330,7 @@ public final class WriterThread {
             Runner.pause(CLOSE_POLL_NS);
         }
         if (isFirst && !hasLastPoint && !isStandby) {
-            reports.onCloseWithoutPoint();
+            reports.onCloseWithoutPoint(binding.warning());
         }
     }
 

@@ -127,6 +127,7 @@ class ExpiryTest extends OneBroker {
                 Writer writer = faulty.writer(cluster)) {
             round(writer);
             faulty.advanceClock(Duration.ofDays(8));
+            round(writer);
             assertTrue(renew(writer));
             final BackupDescription last = round(writer);
             final List<String> contents = cluster.dump("orders");

@@ -181,7 +181,7 @@ class UnavailableObjectsTest extends OneBroker {
                         () -> faulty.backup().interval(Duration.ofMillis(100)).runOnce(cluster.client()))
                 .getMessage();
 
-        assertTrue(full.contains("No space left on device; give the store more space, or lower --keep"), full);
+        assertTrue(full.contains("No space left on device; give the store more space"), full);
         assertFalse(full.contains("deleteRecordsBefore"), full);
     }
 }

@@ -88,19 +88,21 @@ class WithdrawnRightsTest extends OneBroker {
     }
 
     @Test
-    void shouldKeepAGroupAsBehindAndFollowTheOthers() throws InterruptedException {
+    void shouldKeepADeniedGroupAndFollowTheOthers() throws InterruptedException {
         cluster.commit("gone", "orders", 1);
         backup().runOnce(client);
         allowed = name -> !name.equals("audit");
         cluster.admin().deleteConsumerGroup("gone");
         cluster.commit("shipping", "orders", 7);
 
-        final BackupDescription point = backup().runOnce(client);
+        try (LoggedWarnings warnings = new LoggedWarnings(Rights.class)) {
+            final BackupDescription point = backup().runOnce(client);
 
-        assertEquals(1, point.behind().size());
-        assertTrue(point.behind().get(0).reason().contains("[audit]"), point::toString);
-        assertEquals(List.of("audit", "billing", "shipping"), point.groups());
-        assertEquals(List.of(), backup().exclude("audit").runOnce(client).behind());
+            assertEquals(List.of(), point.behind());
+            assertEquals(List.of("audit", "billing", "shipping"), point.groups());
+            assertEquals(1, warnings.lines.size());
+            assertTrue(warnings.lines.get(0).contains("groups=[audit]"), warnings.lines::toString);
+        }
     }
 
     @Test

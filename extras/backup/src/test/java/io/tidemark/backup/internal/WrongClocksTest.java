@@ -126,6 +126,7 @@ class WrongClocksTest extends OneBroker {
         assertEquals(times.get(1), store.describe().firstPoint());
         assertEquals(times.get(1), chosenAt(noonAfter(-20)));
 
+        runOn(-11);
         try (Writer writer = writer(new RunClock(ofDays(-10)))) {
             round(writer);
             assertTrue(renew(writer), "the copy that began in the future is a week old");

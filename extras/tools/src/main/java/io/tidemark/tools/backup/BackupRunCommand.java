@@ -63,8 +63,7 @@ final class BackupRunCommand extends LocationCommand {
     @Option(
             names = "--exclude",
             paramLabel = "REGEX",
-            description = "Leave out the topics whose whole name matches, and such groups if they may no longer be "
-                    + "described. May be repeated.")
+            description = "Leave out the topics whose whole name matches. May be repeated.")
     private List<String> excluded = new ArrayList<>();
 
     @Option(
