@@ -51,9 +51,23 @@ class FormerWriterTest implements FormerWriter.Timer {
     }
 
     @Test
-    void shouldLimitTheWaitIfTheClockWasAheadOrTheIntervalIsLong() throws InterruptedException {
+    void shouldLimitTheWaitIfTheClockWasAhead() throws InterruptedException {
         assertEquals(100_000, waitFor(() -> manifest(170_000, LEASE_MS)));
-        assertEquals(300_000, waitFor(() -> manifest(0, 172_860_000)));
+    }
+
+    @Test
+    void shouldNotTakeTheEndOfTheWaitForTheEndOfTheWriter() throws InterruptedException {
+        // An interval of 10 minutes needs 910 seconds of silence.
+        final long leaseMs = 1_260_000;
+
+        final BackupException failure = assertThrows(BackupException.class, () -> waitFor(() -> manifest(0, leaseMs)));
+
+        assertEquals(300_000, nowMs);
+        assertTrue(failure.getMessage().contains("a start at 1970-01-01T00:15:10Z or later"), failure::getMessage);
+        assertTrue(failure.getMessage().contains("tidemark backup restore"), failure::getMessage);
+        assertThrows(BackupException.class, () -> waitFor(() -> manifest(-300_000, leaseMs)));
+        assertEquals(300_000, waitFor(() -> manifest(-610_000, leaseMs)));
+        assertEquals(0, waitFor(() -> manifest(-910_000, leaseMs)));
     }
 
     @Test
