@@ -99,7 +99,7 @@ public final class Broker implements AutoCloseable {
      * @throws BrokerStartException if it cannot start; all its resources are released
      */
     public static Broker start(BrokerConfig config) {
-        return launch(config, Optional.empty(), List.of());
+        return launch(config, Optional.empty(), List.of(), false);
     }
 
     /**
@@ -111,7 +111,7 @@ public final class Broker implements AutoCloseable {
      * @throws BrokerStartException if it cannot start; all its resources are released
      */
     public static Broker start(BrokerConfig config, Coordination shared) {
-        return launch(config, Optional.of(shared), List.of());
+        return launch(config, Optional.of(shared), List.of(), false);
     }
 
     /**
@@ -123,7 +123,7 @@ public final class Broker implements AutoCloseable {
      * @throws BrokerStartException if it cannot start
      */
     public static Broker start(BrokerConfig config, BrokerListener listener) {
-        return launch(config, Optional.empty(), List.of(listener));
+        return launch(config, Optional.empty(), List.of(listener), false);
     }
 
     /**
@@ -136,16 +136,32 @@ public final class Broker implements AutoCloseable {
      * @throws BrokerStartException if it cannot start
      */
     public static Broker start(BrokerConfig config, Coordination shared, BrokerListener listener) {
-        return launch(config, Optional.of(shared), List.of(listener));
+        return launch(config, Optional.of(shared), List.of(listener), false);
     }
 
-    private static Broker launch(BrokerConfig given, Optional<Coordination> shared, List<BrokerListener> listeners) {
+    /**
+     * Starts a broker like {@link #start(BrokerConfig)}, but serves only its {@linkplain #client() embedded clients}
+     * until {@link #admitClients} is called. A single broker can so be restored before another process writes to it.
+     *
+     * <p>Until then the broker is healthy but not ready. Its ports are bound: requests of Kafka clients wait, and
+     * native clients are rejected and retry. That includes the embedded clients of other brokers.
+     *
+     * @param config the broker configuration
+     * @return the running broker, to be closed by the caller
+     * @throws BrokerStartException if it cannot start; all its resources are released
+     */
+    public static Broker startEmbeddedOnly(BrokerConfig config) {
+        return launch(config, Optional.empty(), List.of(), true);
+    }
+
+    private static Broker launch(
+            BrokerConfig given, Optional<Coordination> shared, List<BrokerListener> listeners, boolean isEmbeddedOnly) {
         BrokerConfig config = shared.isPresent() ? given : DefaultHost.resolve(given);
         BrokerMonitor monitor = new BrokerMonitor(config);
         BrokerLifecycle lifecycle = new BrokerLifecycle(config, monitor);
         try {
             listeners.forEach(monitor::addListener);
-            Broker broker = new Broker(config, lifecycle, monitor, lifecycle.start(shared));
+            Broker broker = new Broker(config, lifecycle, monitor, lifecycle.start(shared, isEmbeddedOnly));
             lifecycle.finishStart(broker.sampler);
             LOG.info(
                     "broker {} started: version={}, address={}, dataDirectory={}",
@@ -173,6 +189,19 @@ public final class Broker implements AutoCloseable {
             monitor.awaitListeners(LISTENER_WAIT);
             throw failed;
         }
+    }
+
+    /** Lets a broker from {@link #startEmbeddedOnly} serve all clients. Idempotent; never blocks. */
+    public void admitClients() {
+        lifecycle.admitClients();
+    }
+
+    /**
+     * Returns whether other processes can use this broker without being told its address, because it admits all clients
+     * and its native port or its Kafka port is fixed.
+     */
+    public boolean isExposed() {
+        return !lifecycle.agents().handoff().isEmbeddedOnly() && (config.port() > 0 || config.kafkaPort() > 0);
     }
 
     /** Returns the broker id. */

@@ -107,7 +107,7 @@ final class BrokerLifecycle {
      *
      * @throws BrokerStartException if a component cannot start; the caller must then call {@link #close}
      */
-    int start(Optional<Coordination> shared) {
+    int start(Optional<Coordination> shared, boolean isEmbeddedOnly) {
         isStoreShared = shared.isPresent();
         ConfigRules.memoryWarning(config)
                 .ifPresent(details ->
@@ -140,6 +140,7 @@ final class BrokerLifecycle {
                 dependencies,
                 monitor,
                 config.outagePolicy() == OutagePolicy.CONTINUE_ACKS_ALL);
+        created.handoff().embeddedOnly(isEmbeddedOnly);
         agents = created;
         embedded.attach(created);
         created.memory().addInbound(limits, MemoryDefaults.bytesPerConnection(config.security()));
@@ -152,7 +153,6 @@ final class BrokerLifecycle {
         }
         created.attachLanes();
         if (kafkaProvider != null) {
-
             kafka = kafkaProvider.create(new ProtocolListener.Context(
                     config,
                     dependencies.transports(),
@@ -181,6 +181,14 @@ final class BrokerLifecycle {
         }
         // The state comes first, so that a broker that starts fenced answers no Kafka client from empty metadata.
         monitor.started();
+        if (!agents().handoff().isEmbeddedOnly()) {
+            admitClients();
+        }
+    }
+
+    /** Thread-safe after the start. */
+    void admitClients() {
+        agents().handoff().embeddedOnly(false);
         if (kafka != null) {
             kafka.startServing();
         }

@@ -15,7 +15,8 @@ import org.springframework.core.PriorityOrdered;
 
 /**
  * Restores an empty cluster before Spring passes its broker to any bean. Waiting for the client would be too late for
- * the beans that use the broker itself, or its Kafka address.
+ * the beans that use the broker itself, or its Kafka address. Clients of other processes are admitted only afterwards,
+ * because a single record of theirs would make the cluster count as used.
  */
 final class RestoreAtStart implements BeanPostProcessor, PriorityOrdered, SmartInitializingSingleton {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreAtStart.class);
@@ -39,7 +40,10 @@ final class RestoreAtStart implements BeanPostProcessor, PriorityOrdered, SmartI
             hasSeenBroker = true;
             TidemarkProperties properties = beans.getBean(TidemarkProperties.class);
             try {
-                properties.restoreLocation().ifPresent(location -> restore(broker, location, properties));
+                properties.restoreLocation().ifPresent(location -> {
+                    restore(broker, location, properties);
+                    broker.admitClients();
+                });
             } catch (RuntimeException | Error e) {
                 // Spring does not destroy a bean whose creation has failed.
                 broker.close();
@@ -52,6 +56,11 @@ final class RestoreAtStart implements BeanPostProcessor, PriorityOrdered, SmartI
     private static void restore(Broker broker, String location, TidemarkProperties properties) {
         if (!broker.coordination().startsWith("local:")) {
             throw needsLocalBroker();
+        }
+        if (broker.isExposed()) {
+            throw new InvalidPropertiesException(PropertyNames.BACKUP_RESTORE.property()
+                    + " cannot restore a broker with a fixed port that other processes can already write to; start it"
+                    + " with Broker.startEmbeddedOnly, or define a BrokerConfig bean instead of the Broker bean");
         }
         // A wrong setting should not fail the start only after a long restore.
         var unused = BackupProperties.builder(location, properties);

@@ -138,7 +138,9 @@ public final class TidemarkAutoConfiguration {
             Coordination client = database.getObject().client().orElseThrow();
             return untilShutdown(() -> Broker.start(config, client));
         }
-        return untilShutdown(() -> Broker.start(config));
+        // RestoreAtStart admits the other clients.
+        boolean mayRestore = properties.restoreLocation().isPresent();
+        return untilShutdown(() -> mayRestore ? Broker.startEmbeddedOnly(config) : Broker.start(config));
     }
 
     /** Spring's shutdown hook waits for the context to start, so SIGTERM must end a long step of that start. */

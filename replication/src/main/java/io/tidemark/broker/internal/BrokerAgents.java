@@ -68,6 +68,7 @@ public final class BrokerAgents {
     private final EnsembleView ensemble;
     private final MaintenanceAgent maintenance;
     private final ConductorAgent conductor;
+    private final ConnectionHandoff handoff;
     private final GroupSettings groups;
     private final List<LaneAgent> lanes = new ArrayList<>();
 
@@ -98,6 +99,7 @@ public final class BrokerAgents {
             ConductorObserver monitor,
             boolean continuesAll) {
         this.store = store;
+        handoff = new ConnectionHandoff(config.lanes());
         security = dependencies.security();
         stores = new StoreSwitch(config.brokerId(), config.coordination(), coordination, dependencies.storeOpener());
         this.coordination = new CountedCoordination(config.brokerId(), stores);
@@ -149,7 +151,6 @@ public final class BrokerAgents {
     }
 
     private void createLanes(BrokerConfig config, Dependencies dependencies, ReplicationThrottle throttle) {
-        ConnectionHandoff handoff = new ConnectionHandoff(config.lanes());
         List<LaneProxy> proxies = new ArrayList<>();
         for (int number = 0; number < config.lanes(); number++) {
             LaneCounters counters = new LaneCounters();
@@ -358,6 +359,10 @@ public final class BrokerAgents {
     /** Returns the maintenance agent, which may block on disk I/O. */
     public MaintenanceAgent maintenance() {
         return maintenance;
+    }
+
+    public ConnectionHandoff handoff() {
+        return handoff;
     }
 
     public ConductorAgent conductor() {

@@ -81,6 +81,9 @@ public final class Probes {
         if (!health.isPassed() || running == null) {
             return health;
         }
+        if (running.handoff().isEmbeddedOnly()) {
+            return new Result(false, "STARTING", "the broker serves only its embedded clients so far");
+        }
         CatchUp.Status catchUp = running.conductor().catchUp();
         return new Result(catchUp.isCaughtUp(), catchUp.isCaughtUp() ? "READY" : "CATCHING_UP", catchUp.reason());
     }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConnectionHandoff {
     private final AtomicReferenceArray<@Nullable Endpoint> endpoints;
+    private volatile boolean isEmbeddedOnly;
 
     /** A running lane. The acceptor is called on that lane's thread. */
     public record Endpoint(Transport transport, Function<Connection, InboundConnection> acceptor) {}
@@ -27,6 +28,15 @@ public final class ConnectionHandoff {
 
     public int lanes() {
         return endpoints.length();
+    }
+
+    /** Returns whether the lanes reject the clients that connect through the network. */
+    public boolean isEmbeddedOnly() {
+        return isEmbeddedOnly;
+    }
+
+    public void embeddedOnly(boolean value) {
+        isEmbeddedOnly = value;
     }
 
     public void open(int lane, Endpoint endpoint) {

@@ -124,6 +124,9 @@ public final class Handshakes {
         } else if (role == Role.FOLLOWER && lane.fenceCause() != null) {
             code = ErrorCode.INTERNAL;
             message = code.text();
+        } else if (role == Role.CLIENT && isTooEarly(source)) {
+            code = ErrorCode.BROKER_CLOSING;
+            message = "the broker is starting, and serves only its embedded clients so far";
         } else if (!source.connection().admit(role != Role.CLIENT)) {
             code = ErrorCode.BACK_PRESSURE;
             message = "too many client connections; close clients, or raise max.connections or max.connections.per.ip";
@@ -132,9 +135,16 @@ public final class Handshakes {
             message = source.principal().name();
         }
         replyToHello(source, code, message);
-        if (code != ErrorCode.NONE) {
-            return;
+        if (code == ErrorCode.NONE) {
+            onAccepted(source, role, broker, incarnation, event);
         }
+    }
+
+    private boolean isTooEarly(InboundConnection client) {
+        return context.handoff().isEmbeddedOnly() && !client.connection().isInProcess();
+    }
+
+    private void onAccepted(InboundConnection source, Role role, int broker, long incarnation, ReplicationEvent event) {
         FetchSession session = role == Role.FOLLOWER ? fetches.open(source.connection(), broker, incarnation) : null;
         source.onHandshake(role, broker, incarnation, session);
         if (session != null && incarnation > 0) {
