@@ -111,9 +111,9 @@ final class IfEmpty {
     /** Adds the commands with which an operator decides. */
     static BackupException explained(RestoreRequest request, BackupException failure) {
         return new BackupException(
-                "the empty cluster cannot be restored: " + failure.getMessage() + ". 'tidemark backup describe "
-                        + request.location() + "' shows the backup. To decide what the cluster gets, run 'tidemark"
-                        + " backup restore " + request.location() + "' against a broker on its data directory",
+                "the empty cluster cannot be restored: " + failure.getMessage() + ". 'tidemark backup describe"
+                        + " LOCATION' shows the backup. To decide what the cluster gets, run 'tidemark backup restore"
+                        + " LOCATION' against a broker on its data directory: location=" + request.location(),
                 failure);
     }
 

@@ -52,7 +52,8 @@ class IfEmptyTest extends OneBroker {
     private void assertStartFails(String text) {
         final String message =
                 assertThrows(BackupException.class, this::startService).getMessage();
-        assertTrue(message.contains(text) && message.contains("tidemark backup restore " + store.location), message);
+        assertTrue(message.contains(text) && message.contains("tidemark backup restore LOCATION"), message);
+        assertTrue(message.endsWith("location=" + store.location), message);
     }
 
     private void assertWarned(String... texts) {
