@@ -2,13 +2,16 @@ package io.tidemark.backup.internal;
 
 import io.tidemark.backup.BackupException;
 import io.tidemark.text.LogText;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whose backup a request restores:
@@ -16,7 +19,7 @@ import java.util.stream.Collectors;
  * <ol>
  *   <li>The cluster that the marks of an unfinished restore or the request name.
  *   <li>Otherwise one of {@link History#candidatesFor}. Its ancestors serve earlier times, and topics that never had
- *       records in it.
+ *       records in it. One that is catching up counts only if it has requested records beyond its {@link Baseline}.
  *   <li>If several of those have records, the user must choose.
  * </ol>
  */
@@ -66,21 +69,68 @@ final class Choice {
         if (!request.cluster().isEmpty()) {
             return theOnly(named().stream().map(this::alone).toList());
         }
+        final List<ClusterBackup> candidates = new ArrayList<>(history.candidatesFor(targetId));
+        candidates.removeIf(cluster -> history.isCatchingUp(cluster) && !isAhead(cluster));
+        final List<String> replaced = candidates.stream()
+                .filter(history::isCatchingUp)
+                .flatMap(cluster -> history.endedAncestorsOf(cluster).stream())
+                .toList();
+        candidates.removeIf(cluster -> replaced.contains(cluster.id()));
         final List<Offer> searched = new ArrayList<>();
-        history.candidatesFor(targetId).forEach(cluster -> searched.add(withAncestors(cluster)));
+        candidates.forEach(cluster -> searched.add(withAncestors(cluster)));
         final List<ClusterBackup> catchingUp =
                 history.all().stream().filter(history::isCatchingUp).toList();
         if (searched.stream().allMatch(offer -> offer.picks().isEmpty())) {
-            catchingUp.forEach(cluster -> searched.add(alone(cluster)));
+            catchingUp.stream()
+                    .filter(cluster -> !replaced.contains(cluster.id()))
+                    .forEach(cluster -> searched.add(alone(cluster)));
             return theOnly(searched);
         }
         final Offer chosen = theOnly(searched);
+        // A restore of all topics has only one point.
+        (request.targets().isEmpty() ? chosen.picks().subList(0, 1) : chosen.picks()).forEach(this::requireWhole);
         catchingUp.stream()
-                .filter(cluster -> history.lineOf(cluster).contains(chosen.cluster()))
+                .filter(cluster -> !cluster.equals(chosen.cluster())
+                        && history.lineOf(cluster).contains(chosen.cluster()))
                 .forEach(cluster -> chosen.notes()
                         .add("the backup of cluster " + cluster.id() + " is left out, because it has no complete"
                                 + " point since its restore; --cluster chooses it"));
         return chosen;
+    }
+
+    /** Returns whether a cluster that is catching up has requested records that its restore has not brought. */
+    private boolean isAhead(ClusterBackup cluster) {
+        final Point last = cluster.last();
+        return last != null
+                && (request.until() == null ? exceeds(history.baselineOf(cluster, last), last) : hasBegun(cluster));
+    }
+
+    private boolean exceeds(@Nullable Baseline baseline, Point point) {
+        return baseline != null
+                && baseline.isExceededBy(
+                        point,
+                        name -> request.targets().isEmpty() || request.targets().containsKey(name));
+    }
+
+    /** Asks if an incomplete point and the point that was restored each have records that the other lacks. */
+    private void requireWhole(Selection.Pick pick) {
+        final Baseline baseline = history.baselineOf(pick);
+        if (baseline == null || !exceeds(baseline, pick.point())) {
+            return;
+        }
+        final boolean isWhole = request.targets().isEmpty()
+                ? baseline.isContainedIn(pick.point())
+                : baseline.isContainedIn(pick.point(), pick.topic().name());
+        if (!isWhole) {
+            final List<ClusterBackup> line =
+                    history.lineOf(history.matching(pick.clusterId()).get(0));
+            throw new BackupException(
+                    "the backup of cluster " + pick.clusterId() + " has new records, but its incomplete point of "
+                            + Instant.ofEpochMilli(pick.point().timeMs()) + " may lack restored ones of the former"
+                            + " cluster " + line.get(1).id()
+                            + "; choose one with --cluster, or restore each topic with --topic",
+                    null);
+        }
     }
 
     private List<ClusterBackup> named() {
@@ -112,21 +162,27 @@ final class Choice {
         final List<Offer> offers = List.copyOf(distinct.values());
         if (offers.isEmpty()) {
             throw new BackupException(
-                    "the backup at " + history.location() + " lacks what was asked for: " + summarize(searched), null);
+                    "the backup at " + history.location() + " lacks what was asked for: " + summarize(searched)
+                            + relationsOf(searched),
+                    null);
         }
         if (offers.size() > 1) {
-            final String relations = offers.stream()
-                    .flatMap(offer -> history.originNotes(offer.cluster()).stream())
-                    .map(note -> "; " + note)
-                    .collect(Collectors.joining());
             throw new BackupException(
-                    "the backups of several clusters have the topics: " + summarize(offers) + relations
+                    "the backups of several clusters have the topics: " + summarize(offers) + relationsOf(offers)
                             + "; choose one with --cluster",
                     null);
         }
         final Offer chosen = offers.get(0);
         chosen.notes().addAll(history.originNotes(chosen.cluster()));
         return chosen;
+    }
+
+    private String relationsOf(List<Offer> offers) {
+        return offers.stream()
+                .flatMap(offer -> history.originNotes(offer.cluster()).stream())
+                .distinct()
+                .map(note -> "; " + note)
+                .collect(Collectors.joining());
     }
 
     private static String summarize(List<Offer> offers) {
@@ -199,16 +255,32 @@ final class Choice {
         if (source.equals(newest)) {
             return alone(newest);
         }
-        final Offer former = offer(
-                newest,
-                Map.of(source, request.targets()),
-                List.of("that time belongs to the former cluster " + source.id()));
+        final Offer former = offer(newest, Map.of(source, request.targets()), List.of());
         if (former.picks().isEmpty() && newest.damage() == null) {
             // The cluster may have had topics of its own before the restore.
             final Offer own = alone(newest);
             return own.hasRecords() ? own : former;
         }
+        former.picks().stream()
+                .findFirst()
+                .ifPresent(pick -> former.notes().add(noteOnFormer(newest, source, pick.point())));
         return former;
+    }
+
+    private String noteOnFormer(ClusterBackup newest, ClusterBackup source, Point point) {
+        final List<String> missing = Objects.requireNonNull(newest.origin()).ancestors().stream()
+                .map(Origin.Ancestor::clusterId)
+                .takeWhile(id -> !id.equals(source.id()))
+                .filter(id -> history.find(id) == null)
+                .toList();
+        final boolean isLast =
+                point.offset() == Objects.requireNonNull(source.last()).offset();
+        return "for that time, the restore takes the point of " + Instant.ofEpochMilli(point.timeMs())
+                + " from the former cluster " + source.id()
+                + (isLast && !missing.isEmpty()
+                        ? "; the time may belong to the later clusters " + Selection.shorten(missing)
+                                + ", whose backups are missing"
+                        : "");
     }
 
     /** Returns whether a cluster had taken over from its ancestors at the requested time. */
@@ -230,7 +302,7 @@ final class Choice {
         // The time in the origin may come from a clock that was ahead.
         try (JournalReader reader = cluster.open()) {
             final Point point = PointTimes.at(reader, request.untilMs(), true);
-            return point != null && cluster.hasRestoreAt(point);
+            return point != null && (cluster.hasRestoreAt(point) || exceeds(history.baselineOf(cluster, point), point));
         }
     }
 
@@ -261,16 +333,20 @@ final class Choice {
                 failure.getCause());
     }
 
-    /** Returns the ancestors that the target gets by restoring an offer, or none if it continues no other cluster. */
-    List<Origin.Ancestor> ancestorsAfter(Offer offer) {
+    /** Returns the origin that the target gets by restoring an offer, or null if it continues no other cluster. */
+    @Nullable
+    Origin originAfter(Offer offer) {
         if (!request.targets().isEmpty()) {
-            return List.of();
+            return null;
         }
         final ClusterBackup restored = continuedBy(offer);
-        final Point last = request.until() == null ? offer.picks().get(0).point() : restored.last();
+        final Selection.Pick pick = offer.picks().get(0);
+        final Point point = pick.point();
+        final Point last = request.until() == null ? point : restored.last();
+        final Origin.Source source = new Origin.Source(pick.clusterId(), point.offset(), point.timeMs());
         return last == null || restored.id().equals(targetId)
-                ? List.of()
-                : history.ancestorsAfter(restored, last, targetId);
+                ? null
+                : history.originAfter(restored, last, source, targetId);
     }
 
     /** A restore of an ancestor's time replaces the newest cluster too, but its marks name only that ancestor. */
@@ -279,7 +355,8 @@ final class Choice {
             return offer.cluster();
         }
         final List<ClusterBackup> heirs = history.candidatesFor(targetId).stream()
-                .filter(each -> history.lineOf(each).contains(offer.cluster()))
+                .filter(each ->
+                        !history.isCatchingUp(each) && history.lineOf(each).contains(offer.cluster()))
                 .toList();
         return heirs.size() == 1 ? heirs.get(0) : offer.cluster();
     }

@@ -23,6 +23,7 @@ final class History {
     private final List<String> ids;
     private final boolean areWritersSilent;
     private final Map<String, ClusterBackup> read = new HashMap<>();
+    private final Map<String, Baseline> baselines = new HashMap<>();
     private @Nullable Map<String, ClusterBackup> successors;
 
     /**
@@ -73,11 +74,35 @@ final class History {
         return Stream.concat(Stream.of(cluster), ancestors).toList();
     }
 
-    /** Returns whether a cluster's backup still lacks records that were restored from another one at the location. */
+    /** Returns whether a cluster has no complete point since it was restored from another one at the location. */
     boolean isCatchingUp(ClusterBackup cluster) {
         return cluster.damage() == null
                 && !cluster.hasRestore()
                 && lineOf(cluster).size() > 1;
+    }
+
+    /** Returns what was restored into a cluster, or null if its point needs no comparison with that. */
+    @Nullable
+    Baseline baselineOf(ClusterBackup cluster, Point point) {
+        final Origin origin = cluster.origin();
+        return origin == null || cluster.hasRestoreAt(point) || lineOf(cluster).size() == 1
+                ? null
+                : baselines.computeIfAbsent(cluster.id(), id -> new Baseline(pointOf(origin.source())));
+    }
+
+    @Nullable
+    Baseline baselineOf(Selection.Pick pick) {
+        return baselineOf(get(pick.clusterId()), pick.point());
+    }
+
+    private @Nullable Point pointOf(Origin.Source source) {
+        try (JournalReader reader = new JournalReader(store, source.clusterId())) {
+            final Point point = reader.at(source.point());
+            // The offsets start again if a writer finds its directory deleted.
+            return point.timeMs() == source.timeMs() ? point : null;
+        } catch (BackupException expiredOrDamaged) {
+            return null;
+        }
     }
 
     /** Returns the nearest cluster that succeeds one, or null. */
@@ -85,16 +110,36 @@ final class History {
     ClusterBackup successorOf(ClusterBackup cluster) {
         if (successors == null) {
             final Map<String, ClusterBackup> found = new HashMap<>();
+            all().forEach(each -> passedOverBy(each).forEach(id -> found.putIfAbsent(id, each)));
+            final Set<String> passedOver = Set.copyOf(found.keySet());
             all().stream()
-                    .filter(ClusterBackup::hasRestore)
+                    .filter(each -> each.hasRestore() && !passedOver.contains(each.id()))
                     .sorted(Comparator.comparing(each -> ancestorsOf(each).size()))
-                    .forEach(each -> ancestorsOf(each).stream()
-                            .filter(ancestor -> !hasContinued(ancestor))
-                            .forEach(ancestor -> found.putIfAbsent(ancestor.clusterId(), each)));
+                    .forEach(each -> endedAncestorsOf(each).forEach(id -> found.putIfAbsent(id, each)));
             // Two clusters that were restored into each other succeed each other once their points are unreadable.
             successors = found.keySet().containsAll(ids) ? Map.of() : found;
         }
         return successors.get(cluster.id());
+    }
+
+    /** Returns the ids of a cluster's ancestors, without those from which it has forked. */
+    List<String> endedAncestorsOf(ClusterBackup cluster) {
+        return ended(ancestorsOf(cluster));
+    }
+
+    /** Returns the ids of the backups that a cluster's restore has passed over, unless they have continued. */
+    List<String> passedOverBy(ClusterBackup cluster) {
+        final Origin origin = cluster.origin();
+        return origin == null
+                ? List.of()
+                : ended(origin.passedOver()).stream().filter(ids::contains).toList();
+    }
+
+    private List<String> ended(List<Origin.Ancestor> seen) {
+        return seen.stream()
+                .filter(each -> !hasContinued(each))
+                .map(Origin.Ancestor::clusterId)
+                .toList();
     }
 
     private boolean hasContinued(Origin.Ancestor seen) {
@@ -104,14 +149,14 @@ final class History {
                         || (now.isLeased() && !areWritersSilent && now.updatedMs() != seen.silentSinceMs()));
     }
 
-    /** Returns the clusters among which a restore into a cluster chooses. */
+    /** Returns the clusters among which a restore into a cluster chooses, also those that are catching up. */
     List<ClusterBackup> candidatesFor(String targetId) {
         final ClusterBackup own = find(targetId);
         final boolean prefersOwn = own != null && !isCatchingUp(own);
         return all().stream()
                 .filter(each -> (prefersOwn && own != null && areRelated(each, own))
                         ? each.id().equals(targetId)
-                        : (!isCatchingUp(each) && successorOf(each) == null))
+                        : successorOf(each) == null)
                 .toList();
     }
 
@@ -122,11 +167,27 @@ final class History {
                 || ancestorsOf(other).stream().anyMatch(ancestor -> family.contains(ancestor.clusterId()));
     }
 
-    /** Returns the ancestors that a cluster gets by a restore of another. */
-    List<Origin.Ancestor> ancestorsAfter(ClusterBackup restored, Point last, String targetId) {
-        final Origin.Ancestor parent = new Origin.Ancestor(restored.id(), last.offset(), last.timeMs(), 0);
-        return Stream.concat(Stream.of(parent), ancestorsOf(restored).stream())
-                .filter(ancestor -> !ancestor.clusterId().equals(targetId))
+    /** Returns the origin, without its time, that a cluster gets by a restore of another. */
+    Origin originAfter(ClusterBackup restored, Point last, Origin.Source source, String targetId) {
+        final List<ClusterBackup> line = lineOf(restored);
+        final Stream<Origin.Ancestor> ancestors =
+                Stream.concat(Stream.of(seen(restored, last)), ancestorsOf(restored).stream());
+        // Otherwise each later restore would fail on the same damage, or ask the same question.
+        final Stream<Origin.Ancestor> passedOver = all().stream()
+                .filter(each -> each.damage() != null || (isCatchingUp(each) && areRelated(each, restored)))
+                .filter(each -> !line.contains(each))
+                .map(each -> seen(each, each.last()));
+        return new Origin(0, source, toStore(ancestors, targetId), toStore(passedOver, targetId), null);
+    }
+
+    private static Origin.Ancestor seen(ClusterBackup cluster, @Nullable Point last) {
+        return last == null
+                ? new Origin.Ancestor(cluster.id(), -1, 0, 0)
+                : new Origin.Ancestor(cluster.id(), last.offset(), last.timeMs(), 0);
+    }
+
+    private List<Origin.Ancestor> toStore(Stream<Origin.Ancestor> seen, String targetId) {
+        return seen.filter(each -> !each.clusterId().equals(targetId))
                 .limit(Origin.ANCESTORS_MAX)
                 .map(this::withSilence)
                 .toList();
@@ -151,6 +212,7 @@ final class History {
             return notes;
         }
         final String restored = "cluster " + cluster.id() + " was restored from cluster " + origin.parent();
+        notes.addAll(omissionsOf(cluster, origin));
         if (!cluster.hasRestore()) {
             notes.add(restored + " at " + Instant.ofEpochMilli(origin.restoredMs())
                     + ", and has no complete point since then");
@@ -164,6 +226,25 @@ final class History {
         final ClusterBackup parent = find(origin.parent());
         if (parent != null && parent.damage() != null) {
             notes.add("the backup of cluster " + parent.id() + " is damaged, so it may have had later points");
+        }
+        return notes;
+    }
+
+    /** Returns sentences on what the restore into a cluster did not take. */
+    private List<String> omissionsOf(ClusterBackup cluster, Origin origin) {
+        final List<String> notes = new ArrayList<>();
+        final Origin.Source source = origin.source();
+        final Origin.Ancestor parent = origin.ancestors().get(0);
+        final boolean isEarlier = !source.clusterId().equals(parent.clusterId()) || source.point() < parent.lastPoint();
+        if (isEarlier && find(parent.clusterId()) != null) {
+            notes.add("the restore into cluster " + cluster.id() + " took the earlier point of "
+                    + Instant.ofEpochMilli(source.timeMs()) + "; for the later records up to "
+                    + Instant.ofEpochMilli(parent.lastPointMs()) + ", restore with --cluster " + parent.clusterId());
+        }
+        final List<String> passedOver = passedOverBy(cluster);
+        if (!passedOver.isEmpty()) {
+            notes.add("the restore into cluster " + cluster.id() + " passed over the damaged or incomplete backups of "
+                    + Selection.shorten(passedOver) + ", which may have other records; --cluster chooses one");
         }
         return notes;
     }
@@ -184,16 +265,28 @@ final class History {
                 .toList();
     }
 
-    /** Returns the end of a message that offers another cluster's backup instead of a damaged one, or nothing. */
+    /** Returns the end of a message that offers the newest intact backup and the nearest intact ancestor, if any. */
     String alternativeTo(ClusterBackup damaged) {
-        final Stream<ClusterBackup> newestFirst = all().stream()
-                .sorted(Comparator.comparing(ClusterBackup::updatedMs).reversed());
-        return Stream.concat(lineOf(damaged).stream(), newestFirst)
+        final List<ClusterBackup> intact = all().stream()
                 .filter(other -> !other.id().equals(damaged.id()) && other.damage() == null && other.hasRecords())
-                .findFirst()
-                .map(other -> ". To restore the backup of another cluster instead, which ends at "
+                .toList();
+        final Stream<ClusterBackup> newest = intact.stream()
+                .sorted(Comparator.comparing(this::isCatchingUp)
+                        .thenComparing(
+                                other -> Stream.ofNullable(successorOf(other)).anyMatch(intact::contains))
+                        .thenComparing(ClusterBackup::updatedMs, Comparator.reverseOrder()))
+                .limit(1);
+        final List<String> offers = Stream.concat(
+                        newest,
+                        lineOf(damaged).stream().filter(intact::contains).limit(1))
+                .distinct()
+                .map(other -> "which ends at "
                         + Instant.ofEpochMilli(
                                 Objects.requireNonNull(other.last()).timeMs()) + ", add --cluster " + other.id())
-                .orElse("");
+                .toList();
+        return offers.isEmpty()
+                ? ""
+                : ". To restore the backup of another cluster instead, "
+                        + String.join(". For that of its ancestor, ", offers);
     }
 }

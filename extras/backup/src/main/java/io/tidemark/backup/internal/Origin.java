@@ -12,11 +12,17 @@ import org.jspecify.annotations.Nullable;
  * Says which clusters' records a restore of all topics has brought into a cluster. It is stored as lines of text.
  *
  * @param restoredMs when the restore ended, by its own clock
+ * @param source the point that was restored
  * @param ancestors the cluster that was restored, and then its own ancestors
+ * @param passedOver the damaged or incomplete backups that the restore did not take
  * @param since the cluster's first complete point after the restore; null until its writer has added that
  */
 record Origin(
-        long restoredMs, List<Ancestor> ancestors, @Nullable Since since) {
+        long restoredMs,
+        Source source,
+        List<Ancestor> ancestors,
+        List<Ancestor> passedOver,
+        @Nullable Since since) {
     static final int ANCESTORS_MAX = 1_000;
     static final int BYTES_MAX = 256 << 10;
 
@@ -26,17 +32,25 @@ record Origin(
     /**
      * A cluster's backup as the restore has seen it.
      *
-     * @param lastPoint the offset of its last point
+     * @param lastPoint the offset of its last point, or -1 if none could be read
      * @param silentSinceMs the time of a manifest whose writer a restore has waited for in vain, or 0. The lease in
      *     that manifest no longer counts
      */
     record Ancestor(String clusterId, long lastPoint, long lastPointMs, long silentSinceMs) {}
 
+    /** A point of the parent or, after a restore of an earlier time, of any ancestor. */
+    record Source(String clusterId, long point, long timeMs) {}
+
     /** The offset and the time of a point. */
     record Since(long point, long timeMs) {}
 
     Origin since(Point point) {
-        return new Origin(restoredMs, ancestors, new Since(point.offset(), point.timeMs()));
+        return new Origin(restoredMs, source, ancestors, passedOver, new Since(point.offset(), point.timeMs()));
+    }
+
+    /** Returns what a restore stores that ends at that time. */
+    Origin endedAt(long timeMs) {
+        return new Origin(timeMs, source, ancestors, passedOver, null);
     }
 
     String parent() {
@@ -49,14 +63,17 @@ record Origin(
 
     byte[] encode() {
         final StringBuilder text = new StringBuilder(VERSION + "restored " + restoredMs + "\n");
-        for (Ancestor each : ancestors) {
-            text.append("ancestor " + each.clusterId() + " " + each.lastPoint() + " " + each.lastPointMs() + " "
-                    + each.silentSinceMs() + "\n");
-        }
+        text.append("source " + source.clusterId() + " " + source.point() + " " + source.timeMs() + "\n");
+        ancestors.forEach(each -> text.append("ancestor " + fieldsOf(each)));
+        passedOver.forEach(each -> text.append("passed " + fieldsOf(each)));
         if (since != null) {
             text.append("since " + since.point() + " " + since.timeMs() + "\n");
         }
         return sealed(text.toString()).getBytes(UTF_8);
+    }
+
+    private static String fieldsOf(Ancestor seen) {
+        return seen.clusterId() + " " + seen.lastPoint() + " " + seen.lastPointMs() + " " + seen.silentSinceMs() + "\n";
     }
 
     private static String sealed(String body) {
@@ -81,7 +98,9 @@ record Origin(
             throw new IOException("a later release has written it");
         }
         final List<Ancestor> ancestors = new ArrayList<>();
+        final List<Ancestor> passedOver = new ArrayList<>();
         long restoredMs = 0;
+        Source source = null;
         Since since = null;
         try {
             for (String line : text.lines().toList()) {
@@ -89,18 +108,23 @@ record Origin(
                 switch (fields[0]) {
                     case "restored" -> restoredMs = number(fields, 1);
                     case "since" -> since = new Since(number(fields, 1), number(fields, 2));
-                    case "ancestor" ->
-                        ancestors.add(new Ancestor(fields[1], number(fields, 2), number(fields, 3), number(fields, 4)));
+                    case "source" -> source = new Source(fields[1], number(fields, 2), number(fields, 3));
+                    case "ancestor" -> ancestors.add(ancestor(fields));
+                    case "passed" -> passedOver.add(ancestor(fields));
                     default -> {}
                 }
             }
         } catch (NumberFormatException | IndexOutOfBoundsException e) {
             throw new IOException("a line is malformed", e);
         }
-        if (ancestors.isEmpty()) {
-            throw new IOException("it names no ancestor");
+        if (source == null || ancestors.isEmpty()) {
+            throw new IOException("it names no source or no ancestor");
         }
-        return new Origin(restoredMs, List.copyOf(ancestors), since);
+        return new Origin(restoredMs, source, List.copyOf(ancestors), List.copyOf(passedOver), since);
+    }
+
+    private static Ancestor ancestor(String[] fields) {
+        return new Ancestor(fields[1], number(fields, 2), number(fields, 3), number(fields, 4));
     }
 
     private static long number(String[] fields, int index) {

@@ -66,7 +66,7 @@ final class Origins {
     void add(String clusterId, Origin origin) {
         final Origin former = readOrNull(clusterId);
         try {
-            if (former == null || !former.ancestors().equals(origin.ancestors())) {
+            if (former == null || !former.endedAt(origin.restoredMs()).equals(origin)) {
                 put(clusterId, origin);
             }
         } catch (IOException e) {

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** The topics and offsets that a request restores, after a check that this overwrites nothing. */
 public final class RestorePlan {
@@ -30,7 +31,7 @@ public final class RestorePlan {
 
     private final Map<String, Map<TopicPartition, OffsetAndMetadata>> offsets = new TreeMap<>();
     private final List<String> notes = new ArrayList<>();
-    private final List<Origin.Ancestor> ancestors = new ArrayList<>();
+    private @Nullable Origin origin;
     private String clusterId = "";
 
     private RestorePlan(RestoreRequest request, String targetId, Map<String, RestoreMark> marks) {
@@ -76,8 +77,23 @@ public final class RestorePlan {
         clusterId = offer.parts().get(0).clusterId();
         picks.addAll(offer.picks());
         notes.addAll(offer.notes());
-        ancestors.addAll(choice.ancestorsAfter(offer));
-        picks.stream().filter(this::hasGroups).forEach(pick -> addOffsets(pick.topic()));
+        origin = choice.originAfter(offer);
+        picks.stream().filter(this::hasGroups).forEach(pick -> {
+            addFormerOffsets(pick, history.baselineOf(pick));
+            addOffsets(pick.topic(), pick.topic().groupCommits());
+        });
+    }
+
+    /** One open transaction keeps all groups out of a cluster's first points. Their restored offsets still hold. */
+    private void addFormerOffsets(Selection.Pick pick, @Nullable Baseline baseline) {
+        final TopicBackup former =
+                baseline == null ? null : baseline.topic(pick.topic().name());
+        if (former != null
+                && pick.point().groupsBehind().findAny().isPresent()
+                && pick.point().deleted().stream()
+                        .noneMatch(topic -> topic.name().equals(former.name()))) {
+            addOffsets(pick.topic(), former.groupCommits());
+        }
     }
 
     private boolean hasGroups(Selection.Pick pick) {
@@ -85,8 +101,8 @@ public final class RestorePlan {
     }
 
     /** Keeps each offset within the restored log, so that no consumer resets its position and skips records. */
-    private void addOffsets(TopicBackup topic) {
-        for (TopicBackup.Commit commit : topic.groupCommits()) {
+    private void addOffsets(TopicBackup topic, List<TopicBackup.Commit> commits) {
+        for (TopicBackup.Commit commit : commits) {
             if (commit.partition() < topic.partitions().size()) {
                 final PartitionBackup partition = topic.partitions().get(commit.partition());
                 final long offset = Math.max(
@@ -193,9 +209,10 @@ public final class RestorePlan {
         return targetId;
     }
 
-    /** Returns what that cluster's origin is to name, or nothing if it continues no other cluster. */
-    List<Origin.Ancestor> ancestors() {
-        return ancestors;
+    /** Returns that cluster's origin without its time, or null if it continues no other cluster. */
+    @Nullable
+    Origin origin() {
+        return origin;
     }
 
     /** Returns the offsets to commit, by group. */

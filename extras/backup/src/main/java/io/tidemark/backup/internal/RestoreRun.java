@@ -92,8 +92,9 @@ public final class RestoreRun implements ChunkScan.Sink {
         final long records = loader.finish();
         plan.picks().forEach(this::complete);
         plan.offsets().forEach(this::commit);
-        if (!plan.ancestors().isEmpty()) {
-            storeOrigin(store);
+        final Origin origin = plan.origin();
+        if (origin != null) {
+            storeOrigin(store, origin.endedAt(System.currentTimeMillis()));
         }
         admin.deleteConsumerGroupOffsets(RestoreMark.GROUP, marks.keySet());
         progress.update(totalBytes, totalBytes);
@@ -101,10 +102,10 @@ public final class RestoreRun implements ChunkScan.Sink {
     }
 
     /** A restore needs no right to write to the location. */
-    private void storeOrigin(BackupStore store) {
+    private void storeOrigin(BackupStore store, Origin origin) {
         final Origins origins = new Origins(store);
         try {
-            origins.add(plan.targetId(), new Origin(System.currentTimeMillis(), plan.ancestors(), null));
+            origins.add(plan.targetId(), origin);
         } catch (BackupException e) {
             LOG.warn(
                     "the restore cannot store which cluster it continues, so if this cluster gets a backup at the same"

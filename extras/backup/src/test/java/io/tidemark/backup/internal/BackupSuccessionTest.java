@@ -13,6 +13,9 @@ import io.tidemark.backup.BackupException;
 import io.tidemark.backup.BackupStatus;
 import io.tidemark.backup.BackupVerification;
 import io.tidemark.backup.Restore;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.ProducerRecord;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -29,6 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The first cluster is restored into others, which back up to the same location. */
 @Tag("slow")
@@ -157,7 +161,8 @@ class BackupSuccessionTest extends OneBroker {
             store.beforeCopy(() -> store.restore().plan(next.client()).run());
             round(writer);
 
-            final Restore plan = store.restore().plan(target.client());
+            assertRejected(store.restore(), target, idOf(next), first.clusterId(), "choose one with --cluster");
+            final Restore plan = store.restore().topic("orders").plan(target.client());
             assertEquals(first.clusterId(), plan.clusterId());
             assertHas(plan.notes(), idOf(next) + " is left out");
             assertEquals(
@@ -167,6 +172,147 @@ class BackupSuccessionTest extends OneBroker {
             round(writer);
             assertEquals(idOf(next), choiceFor(target));
         }
+    }
+
+    /** Leaves a transaction open, so that the cluster's backup gets no complete point. */
+    private static Producer holdBack(Cluster source) {
+        final Producer producer = source.client()
+                .producer(ProducerConfig.builder().transactionalId("open").build());
+        producer.beginTransaction();
+        producer.send(new ProducerRecord("orders", 0, null, Cluster.bytes("open")))
+                .join();
+        return producer;
+    }
+
+    @Test
+    void shouldTakeAnIncompleteBackupOnceItHasMoreThanTheRestoredPoint() throws InterruptedException {
+        cluster.admin().createTopic("events", 1, 1);
+        cluster.fill("events", "a", 10);
+        cluster.commit("billing", "events", 4);
+        final Instant time = backUp(cluster).lastPoint();
+        cluster.fill("events", "undone", 90);
+        backUp(cluster);
+        final Cluster next = empty();
+        final Cluster target = empty();
+        store.restore().until(time).plan(next.client()).run();
+        final Instant ahead;
+        try (Producer open = holdBack(next)) {
+            try (Writer writer = store.writer(next)) {
+                assertNull(writer.round(System.nanoTime()).completeUpTo());
+            }
+            assertEquals(
+                    first.clusterId(),
+                    store.restore().ifEmpty().plan(target.client()).clusterId());
+            next.fill("events", "b", 20);
+            try (Writer writer = store.writer(next)) {
+                final BackupDescription point = writer.round(System.nanoTime());
+                assertNull(point.completeUpTo());
+                ahead = point.lastPoint();
+            }
+
+            assertEquals(
+                    idOf(next),
+                    store.restore().topic("events", "copy").plan(next.client()).clusterId());
+            assertEquals(
+                    idOf(next),
+                    store.restore().until(ahead).plan(target.client()).clusterId());
+            store.restore().ifEmpty().plan(target.client()).run();
+
+            assertEquals(next.dump("events"), target.dump("events"));
+            assertEquals(4, target.committed("billing", "events"));
+            open.abortTransaction();
+        }
+        backUp(next);
+        assertEquals(
+                idOf(next),
+                store.restore()
+                        .until(ahead)
+                        .topic("events", "copy")
+                        .plan(next.client())
+                        .clusterId());
+    }
+
+    @Test
+    @Tag("long")
+    void shouldAskOnceIfAnIncompleteBackupHasNewRecordsAndLacksRestoredOnes() throws InterruptedException {
+        cluster.admin().createTopic("events", 1, 1);
+        cluster.fill("events", "a", 10);
+        backUp(cluster);
+        final Cluster next = restored();
+        final Cluster target = empty();
+        next.admin().deleteTopic("events");
+        try (Producer open = holdBack(next);
+                Writer writer = store.writer(next)) {
+            assertNull(writer.round(System.nanoTime()).completeUpTo());
+            open.abortTransaction();
+        }
+
+        assertRejected(store.restore().ifEmpty(), target, idOf(next), first.clusterId(), "choose one with --cluster");
+        assertEquals(idOf(next), choiceFor(target));
+        assertEquals(
+                first.clusterId(),
+                store.restore().topic("events").plan(target.client()).clusterId());
+        store.restore().cluster(first.clusterId()).plan(target.client()).run();
+        backUp(target);
+        assertEquals(idOf(target), choiceFor(empty()));
+    }
+
+    @Test
+    void shouldRememberThatADamagedBackupWasPassedOver() throws InterruptedException, IOException {
+        shouldRememberThatADamagedBackupWasPassedOver(true);
+    }
+
+    @ParameterizedTest
+    @Tag("long")
+    @ValueSource(booleans = false)
+    void shouldRememberThatADamagedBackupWasPassedOver(boolean hasOrigin) throws InterruptedException, IOException {
+        final BackupDescription damaged = backUp(restored());
+        damage(damaged, "missing manifest");
+        if (!hasOrigin) {
+            Files.delete(originOf(damaged.clusterId()));
+        }
+        final Cluster third = empty();
+        final Cluster target = empty();
+        store.restore().cluster(first.clusterId()).plan(third.client()).run();
+        backUp(third);
+
+        final Restore plan = store.restore().ifEmpty().plan(target.client());
+
+        assertEquals(idOf(third), plan.clusterId());
+        assertHas(plan.notes(), "passed over", damaged.clusterId());
+        assertHas(BackupStatus.read(store.location).get(0), "clusterId=" + idOf(third), "problems=[]");
+        Files.delete(originOf(idOf(third)));
+        final String offer = "--cluster " + idOf(third);
+        assertRejected(store.restore(), target, offer);
+        assertHas(BackupStatus.read(store.location).get(0).problems(), offer);
+    }
+
+    @Test
+    void shouldNameTheLaterRecordsThatARestoreOfAnEarlierTimeLeftOut() throws InterruptedException {
+        cluster.fill("orders", "later", 10);
+        final Instant last = backUp(cluster).lastPoint();
+        final Cluster next = empty();
+        final String offer = "--cluster " + first.clusterId();
+        store.restore().until(first.lastPoint()).plan(next.client()).run();
+        backUp(next);
+        next.admin().deleteTopic("orders");
+
+        assertHas(store.restore().plan(next.client()).notes(), first.lastPoint(), last, offer);
+        backUp(next);
+        assertRejected(store.restore(), next, last, offer);
+    }
+
+    @Test
+    @Tag("long")
+    void shouldNameADeletedBackupToWhichATimeMayBelong() throws InterruptedException, IOException {
+        final BackupDescription middle = backUp(restored());
+        backUp(restored());
+        deleteAll(Path.of(middle.location()));
+
+        final Restore plan = store.restore().until(middle.lastPoint()).plan(empty().client());
+
+        assertEquals(first.clusterId(), plan.clusterId());
+        assertHas(plan.notes(), "point of " + first.lastPoint(), middle.clusterId() + "], whose backups are missing");
     }
 
     @Test

@@ -21,10 +21,20 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The format of an origin, and the life of its object. */
 class OriginsTest {
-    private static final List<Origin.Ancestor> ANCESTORS =
-            List.of(new Origin.Ancestor("p", 7, 2_000, 2_100), new Origin.Ancestor("o", 3, 1_000, 0));
-    private static final Origin ORIGIN = new Origin(3_000, ANCESTORS, new Origin.Since(5, 4_000));
-    private static final String BODY = "restored 3000\nancestor p 7 2000 2100\nancestor o 3 1000 0\nsince 5 4000\n";
+    private static final Origin ORIGIN = new Origin(
+            3_000,
+            new Origin.Source("p", 6, 1_500),
+            List.of(new Origin.Ancestor("p", 7, 2_000, 2_100), new Origin.Ancestor("o", 3, 1_000, 0)),
+            List.of(new Origin.Ancestor("d", -1, 0, 0)),
+            new Origin.Since(5, 4_000));
+    private static final String BODY = """
+            restored 3000
+            source p 6 1500
+            ancestor p 7 2000 2100
+            ancestor o 3 1000 0
+            passed d -1 0 0
+            since 5 4000
+            """;
 
     @TempDir
     Path directory;
@@ -58,7 +68,7 @@ class OriginsTest {
             final Origins origins = new Origins(store);
             origins.put("q", ORIGIN);
 
-            origins.add("q", new Origin(9_000, ANCESTORS, null));
+            origins.add("q", ORIGIN.endedAt(9_000));
 
             assertEquals(ORIGIN, origins.read("q"));
         }
@@ -67,14 +77,16 @@ class OriginsTest {
     @Test
     void shouldDeleteTheOldestOriginsOfDrills() throws IOException {
         final Path clusters = Files.createDirectory(directory.resolve("clusters"));
-        Files.write(clusters.resolve("q.origin"), new Origin(0, ANCESTORS, null).encode());
+        Files.write(clusters.resolve("q.origin"), ORIGIN.endedAt(0).encode());
         Files.writeString(clusters.resolve("q"), "q");
         try (BackupStore store = BackupStore.open(directory.toString())) {
             final Origins origins = new Origins(store);
             for (int drill = 1; drill <= Origins.UNUSED_MAX + 1; drill++) {
                 origins.trim();
                 assertEquals(drill, store.listing().origins().size());
-                Files.write(clusters.resolve("d" + drill + ".origin"), new Origin(drill, ANCESTORS, null).encode());
+                Files.write(
+                        clusters.resolve("d" + drill + ".origin"),
+                        ORIGIN.endedAt(drill).encode());
             }
 
             origins.trim();
