@@ -122,7 +122,10 @@ public final class Survey {
         final List<String> problems = new ArrayList<>();
         notes.addAll(history.forksFrom(cluster));
         if (successor != null) {
-            notes.add("cluster " + successor.id() + " has succeeded this one, whose backup still serves earlier times");
+            notes.add("cluster " + successor.id() + " has succeeded this one, whose backup "
+                    + (history.passedOverBy(successor).contains(cluster.id())
+                            ? "a restore takes only with --cluster"
+                            : "still serves earlier times"));
         }
         if (damage != null) {
             problems.add(damage.getMessage() + (successor == null ? history.alternativeTo(cluster) : ""));
