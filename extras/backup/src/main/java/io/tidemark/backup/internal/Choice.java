@@ -44,6 +44,14 @@ final class Choice {
             return picks().stream().anyMatch(pick -> pick.topic().extent() > 0);
         }
 
+        /** Returns whether it has records beside those of an unfinished restore. Old offsets may have old marks. */
+        private boolean hasOwnRecords() {
+            return picks().stream()
+                    .filter(pick -> pick.topic().extent() > 0)
+                    .anyMatch(pick -> !pick.topic().wasBeingRestored()
+                            || pick.point().groupsBehind().findAny().isPresent());
+        }
+
         private List<String> sources() {
             return picks().stream().map(Selection.Pick::clusterId).toList();
         }
@@ -151,11 +159,17 @@ final class Choice {
     private Offer theOnly(List<Offer> searched) {
         // The applications of a new cluster may have created the topics before the restore.
         final boolean anyHasRecords = searched.stream().anyMatch(Offer::hasRecords);
+        final List<Offer> halfRestored = searched.stream().anyMatch(Offer::hasOwnRecords)
+                ? searched.stream()
+                        .filter(each -> each.hasRecords() && !each.hasOwnRecords())
+                        .toList()
+                : List.of();
         // The two sides of a fork have the same past.
         final Map<List<String>, Offer> distinct = new LinkedHashMap<>();
         searched.stream()
                 .filter(each ->
                         anyHasRecords ? each.hasRecords() : !each.picks().isEmpty())
+                .filter(each -> !halfRestored.contains(each))
                 .sorted(Comparator.comparing(
                         each -> history.lineOf(each.cluster()).size()))
                 .forEach(each -> distinct.putIfAbsent(each.sources(), each));
@@ -174,6 +188,10 @@ final class Choice {
         }
         final Offer chosen = offers.get(0);
         chosen.notes().addAll(history.originNotes(chosen.cluster()));
+        halfRestored.forEach(each -> chosen.notes()
+                .add("the backup of cluster " + each.cluster().id()
+                        + " is left out, because it has only the records of an unfinished"
+                        + " restore; --cluster chooses it"));
         return chosen;
     }
 

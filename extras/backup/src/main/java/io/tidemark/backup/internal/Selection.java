@@ -25,7 +25,7 @@ final class Selection {
     private final List<Pick> picks = new ArrayList<>();
     private final List<String> notes = new ArrayList<>();
     private final Map<Long, Point> points = new HashMap<>();
-    /** Why the journal cannot serve the request, or else when its last point was made. */
+    /** Why the journal cannot serve the request, or else when its last point was made and what it offers. */
     private String summary = "";
 
     private Selection(String clusterId, RestoreRequest request, Map<String, RestoreMark> marks) {
@@ -85,12 +85,14 @@ final class Selection {
             return this;
         }
         points.put(point.offset(), point);
-        summary = "has points up to " + backup.lastPoint();
         if (targets.isEmpty()) {
             pickAll(point);
         } else if (!new TreeMap<>(targets)
                 .entrySet().stream().allMatch(entry -> pick(reader, point, entry.getKey(), entry.getValue()))) {
             picks.clear();
+        }
+        if (!picks.isEmpty()) {
+            summary = "has points up to " + backup.lastPoint() + " (" + contents() + ")";
         }
         if (reader.manifestProblem() != null) {
             notes.add("the restore points were found among the objects, and later ones may be lost, because "
@@ -105,6 +107,18 @@ final class Selection {
                     + " settings and groups may be incomplete");
         }
         return this;
+    }
+
+    private String contents() {
+        final List<TopicBackup> topics = picks.stream().map(Pick::topic).toList();
+        final long groups = topics.stream()
+                .flatMap(topic -> topic.groupCommits().stream())
+                .map(TopicBackup.Commit::group)
+                .distinct()
+                .count();
+        return "topics="
+                + shorten(topics.stream().map(TopicBackup::name).sorted().toList()) + ", bytes="
+                + topics.stream().mapToLong(TopicBackup::sizeBytes).sum() + ", groups=" + groups;
     }
 
     private @Nullable Point pointOf(JournalReader reader, Point lastReadable) {

@@ -127,6 +127,14 @@ public final class Survey {
                             ? "a restore takes only with --cluster"
                             : "still serves earlier times"));
         }
+        final List<String> unfinished = Stream.ofNullable(last)
+                .flatMap(point -> point.topics().stream())
+                .filter(TopicBackup::wasBeingRestored)
+                .map(TopicBackup::name)
+                .toList();
+        if (!unfinished.isEmpty()) {
+            notes.add("at the last point, a restore of " + Selection.shorten(unfinished) + " was unfinished");
+        }
         if (damage != null) {
             problems.add(damage.getMessage() + (successor == null ? history.alternativeTo(cluster) : ""));
         } else if (last != null && listsObjects) {

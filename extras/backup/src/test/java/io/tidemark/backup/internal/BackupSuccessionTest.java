@@ -316,6 +316,34 @@ class BackupSuccessionTest extends OneBroker {
     }
 
     @Test
+    void shouldLeaveOutAClusterThatHasOnlyAnUnfinishedRestore() throws InterruptedException {
+        cluster.fillLarge("orders", "large", 30);
+        cluster.commit("billing", "orders", 4);
+        backUp(cluster);
+        final Cluster half = empty();
+        final Cluster target = empty();
+        final Restore interrupted = store.restore()
+                .onProgress((done, total) -> {
+                    if (done > total / 2) {
+                        throw new CancellationException();
+                    }
+                })
+                .plan(half.client());
+        assertThrows(CancellationException.class, interrupted::run);
+        backUp(half);
+
+        final Restore plan = store.restore().plan(target.client());
+
+        assertEquals(first.clusterId(), plan.clusterId());
+        assertHas(plan.notes(), idOf(half) + " is left out");
+        assertHas(BackupStatus.read(store.location).get(0), "[orders] was unfinished", "problems=[]");
+        half.admin().createTopic("own", 1, 1);
+        half.fill("own", "o", 1);
+        backUp(half);
+        assertRejected(store.restore(), target, "topics=[orders, own], bytes=", "groups=0", "groups=1");
+    }
+
+    @Test
     void shouldChangeNoChoiceByADrillOrAFork() throws InterruptedException {
         final Cluster staging = restored();
         final Cluster target = empty();

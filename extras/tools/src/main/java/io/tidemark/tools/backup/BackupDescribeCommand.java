@@ -18,8 +18,9 @@ import picocli.CommandLine.Option;
         description = {
             "Shows a backup's restore points and topics, and what it lacks.",
             "Needs no cluster, and downloads no records. If several clusters were backed up to the location, the "
-                    + "current one comes first: the latest of those that no restore has replaced. --until-time of a "
-                    + "restore accepts the printed times."
+                    + "current one comes first: the latest of those that no restore has replaced, even if it is "
+                    + "empty. A damaged one of those comes before it. --until-time of a restore "
+                    + "accepts the printed times."
         })
 final class BackupDescribeCommand extends LocationCommand {
     @Option(names = "--cluster", paramLabel = "ID", description = "Show only the cluster whose id begins with this.")
@@ -30,7 +31,7 @@ final class BackupDescribeCommand extends LocationCommand {
             paramLabel = "DURATION",
             converter = UnitOptions.WithUnit.class,
             description = "Exit with 1 if the backup is missing, damaged, dated in the future, or further behind than "
-                    + "this, such as 10m. Of several clusters, it checks the first.")
+                    + "this, such as 10m. Of several clusters, it checks the first, or that of --cluster.")
     private @Nullable Duration ageMax;
 
     @Override
