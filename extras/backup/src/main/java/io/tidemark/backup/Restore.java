@@ -206,10 +206,13 @@ public final class Restore {
          *       A cluster that has deleted all its topics is not restored either.
          *   <li>If the store cannot be read, or the backup is damaged or ambiguous, the plan fails.
          *   <li>If the former cluster's writer was not closed, the plan waits until that has been silent for one and a
-         *       half intervals and 10 seconds. It fails if the writer still runs after two intervals and a minute. The
-         *       wait for a writer takes at most 5 minutes.
+         *       half intervals and 10 seconds. It fails if the writer still runs after two intervals and a minute. If
+         *       the silence is still too short after 5 minutes, it fails with the time from which it succeeds.
          *   <li>A run that has restored the cluster logs a warning with the time of the point.
          * </ul>
+         *
+         * <p>Start the broker with {@code Broker.startEmbeddedOnly}, and call {@code admitClients} after the run.
+         * Otherwise another process can write first, and the cluster then counts as used and is never restored.
          */
         public Builder ifEmpty() {
             isOnlyIfEmpty = true;
