@@ -108,7 +108,12 @@ final class ClientsDuringRestoreTest {
         });
 
         try (KafkaProducer<String, String> patient = kafkaProducer(DEADLINE.toMillis())) {
-            var sent = CompletableFuture.supplyAsync(() -> patient.send(new ProducerRecord<>("events", "early")));
+            var sent = new CompletableFuture<Long>();
+            // The call blocks until the producer has metadata.
+            var unusedCall = CompletableFuture.runAsync(() -> {
+                var unused = patient.send(
+                        new ProducerRecord<>("events", "early"), (stored, failure) -> sent.complete(stored.offset()));
+            });
             var connected = new CompletableFuture<Client>();
             BeforeRestore probe = new BeforeRestore(broker -> {
                 var unused = connected.completeAsync(() -> Client.connect(broker.address()));
@@ -118,11 +123,7 @@ final class ClientsDuringRestoreTest {
                     .withInitializer(context -> context.getBeanFactory().addBeanPostProcessor(probe))
                     .run(context -> {
                         assertNull(context.getStartupFailure());
-                        assertEquals(
-                                1,
-                                sent.join()
-                                        .get(DEADLINE.toMillis(), TimeUnit.MILLISECONDS)
-                                        .offset());
+                        assertEquals(1, sent.get(DEADLINE.toMillis(), TimeUnit.MILLISECONDS));
                         try (Client client = connected.join()) {
                             assertEquals(List.of("events"), client.admin().listTopics());
                         }
