@@ -23,7 +23,7 @@ public final class SettingsFile {
     public static final String POLICY = "cleanupPolicy";
     public static final String REMOTE = "remote";
 
-    public static final String GRACE_PERIOD = "remoteGracePeriod";
+    private static final String GRACE_PERIOD = "remoteGracePeriod";
 
     /** Counts the writes of the file, so that an older copy shows. Absent in the first. */
     private static final String GENERATION = "generation";
@@ -129,6 +129,10 @@ public final class SettingsFile {
     public static long gracePeriodMs(Map<String, String> values) {
         final String text = values.getOrDefault(GRACE_PERIOD, "PT0S");
         return text.equals(UNLIMITED) ? Long.MAX_VALUE : Duration.parse(text).toMillis();
+    }
+
+    public static void putGracePeriodMs(Map<String, String> values, long periodMs) {
+        values.put(GRACE_PERIOD, Duration.ofMillis(periodMs).toString());
     }
 
     /** Removes the generation from what {@link #read} returned, and returns it. */

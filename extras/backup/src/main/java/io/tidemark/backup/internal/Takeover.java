@@ -34,8 +34,8 @@ final class Takeover {
             if (problem == null) {
                 // An archive's clock stands still between a writer and the next. A nightly job that runs for ten
                 // seconds would need 24 years for a grace period of a day, and would delete nothing until then.
-                objects.substitute(
-                        found.version(), found.manifest().agedUntil(nowMs).withGracePeriod(grace));
+                final Manifest aged = found.manifest().agedUntil(nowMs);
+                objects.substitute(found.version(), aged.withGracePeriodMs(grace.toMillis()));
             }
             final RemoteSummary restored = restore(objects, directory);
             if (problem != null) {

@@ -10,7 +10,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -166,9 +165,9 @@ public record Manifest(
     }
 
     /** Returns this manifest with another grace period. */
-    public Manifest withGracePeriod(Duration period) {
+    public Manifest withGracePeriodMs(long periodMs) {
         final Map<String, String> next = new TreeMap<>(settings);
-        next.put(SettingsFile.GRACE_PERIOD, period.toString());
+        SettingsFile.putGracePeriodMs(next, periodMs);
         return new Manifest(sequence, writer, clock, contents, next, positions);
     }
 
