@@ -38,6 +38,12 @@ final class BackupRunCommand extends LocationCommand {
     /** Covers the close of the backup and of the client. */
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(20);
 
+    private enum FirstRun {
+        DONE,
+        FAILED,
+        REPLACED
+    }
+
     @Mixin
     private ClusterOptions cluster = new ClusterOptions();
 
@@ -131,24 +137,25 @@ final class BackupRunCommand extends LocationCommand {
         }
     }
 
-    /** Fails at once for a wrong location or missing rights, and needs no lease to end. Returns whether it finished. */
-    private boolean tryFirst(Backup.Builder builder, Client client) throws InterruptedException {
+    /** Fails at once for a wrong location or missing rights, and needs no lease to end. */
+    private FirstRun tryFirst(Backup.Builder builder, Client client) throws InterruptedException {
         try {
             var unused = builder.runOnce(client);
-            return true;
+            return FirstRun.DONE;
         } catch (BackupException e) {
             if (!(e.getCause() instanceof WriterFencedException)) {
                 throw e;
             }
             err().println("another writer has taken the backup over; this one continues when that one stops");
+            return FirstRun.REPLACED;
         } catch (TidemarkException e) {
             if (!e.retriable() || e instanceof ClientClosedException) {
                 throw e;
             }
             err().println("the backup has failed, and tries again: "
                     + LogText.escapeWhole(String.valueOf(e.getMessage())));
+            return FirstRun.FAILED;
         }
-        return false;
     }
 
     /** A client stays bound to its cluster, so each cluster gets a new one. */
@@ -166,17 +173,19 @@ final class BackupRunCommand extends LocationCommand {
         }
     }
 
+    /** A signal or a failure of the store can keep the first run from removing its lease, so that is disregarded. */
     private Backup start(Client client, boolean copiesAgain, Shutdown shutdown) throws InterruptedException {
         try {
-            boolean isDone = tryFirst(withProgress(builder(copiesAgain)).onPoint(this::printPoint), client);
-            return builder(copiesAgain && !isDone).onPoint(this::printPoint).start(client);
+            FirstRun first = tryFirst(withProgress(builder(copiesAgain)).onPoint(this::printPoint), client);
+            Backup.Builder next = builder(copiesAgain && first != FirstRun.DONE).onPoint(this::printPoint);
+            return (first == FirstRun.REPLACED ? next : next.takeOver()).start(client);
         } catch (InterruptedException | RuntimeException e) {
             if (!shutdown.isRequested()) {
                 throw e;
             }
             // A signal during the first run leads to a last point too.
             var unused = Thread.interrupted();
-            return builder(false).onPoint(this::printPoint).start(client);
+            return builder(false).onPoint(this::printPoint).takeOver().start(client);
         }
     }
 

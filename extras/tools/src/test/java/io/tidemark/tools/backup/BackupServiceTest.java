@@ -7,15 +7,18 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.backup.Backup;
+import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.Restore;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.Producer;
 import io.tidemark.coordination.fixture.Ports;
+import io.tidemark.tools.HeldOutputMain;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -64,7 +67,7 @@ final class BackupServiceTest {
         client = broker.client();
     }
 
-    private void startService(String interval) {
+    private void startService(Class<?> main, String interval) {
         List<String> arguments = List.of(
                 "backup",
                 "run",
@@ -73,7 +76,7 @@ final class BackupServiceTest {
                 "--work-dir=" + directory.resolve("work"),
                 "--brokers=" + broker.address());
         service = ChildProcess.start(new ChildProcess.Command(
-                "service", Tidemark.class, List.of("-Xmx128m"), arguments, directory.resolve("service.log")));
+                "service", main, List.of("-Xmx128m"), arguments, directory.resolve("service.log")));
         service.awaitLine("point", DEADLINE);
     }
 
@@ -106,7 +109,32 @@ final class BackupServiceTest {
     @Test
     @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it has no SIGTERM")
     void shouldMakeALastPointOnSigterm() {
-        startService("1h");
+        startService(Tidemark.class, "1h");
+
+        assertMakesALastPoint();
+    }
+
+    /** A signal during the close of the first run leaves its lease. Another writer's lease stands in for that one. */
+    @Test
+    @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it has no SIGTERM")
+    void shouldMakeALastPointAlthoughALeaseOutlastsTheFirstRun() {
+        startService(HeldOutputMain.class, "1h");
+        try (Backup other = Backup.builder(location)
+                .interval(Duration.ofHours(1))
+                .takeOver()
+                .start(client)) {
+            await("the other writer's point", () -> other.isWriter() && hasSecondPoint());
+
+            assertMakesALastPoint();
+        }
+    }
+
+    private boolean hasSecondPoint() {
+        BackupDescription backup = Backup.describe(location).get(0);
+        return backup.lastPoint().isAfter(backup.firstPoint());
+    }
+
+    private void assertMakesALastPoint() {
         send();
 
         service.terminate();
@@ -118,7 +146,7 @@ final class BackupServiceTest {
 
     @Test
     void shouldContinueWithTheClusterThatReplacesALostOne() {
-        startService("200ms");
+        startService(Tidemark.class, "200ms");
         broker.close();
         startBroker("second");
         Restore.builder(location).plan(client).run();
@@ -132,7 +160,7 @@ final class BackupServiceTest {
     @Test
     @Tag("long")
     void shouldOutlastAnOutage() {
-        startService("200ms");
+        startService(Tidemark.class, "200ms");
         broker.close();
         await("a timeout", () -> service.tail().contains("tries again"));
 
