@@ -40,10 +40,9 @@ final class RestoreAtStart implements BeanPostProcessor, PriorityOrdered, SmartI
             hasSeenBroker = true;
             TidemarkProperties properties = beans.getBean(TidemarkProperties.class);
             try {
-                properties.restoreLocation().ifPresent(location -> {
-                    restore(broker, location, properties);
-                    broker.admitClients();
-                });
+                properties.restoreLocation().ifPresent(location -> restore(broker, location, properties));
+                // An application's own bean uses startEmbeddedOnly also in the tests and profiles without a restore.
+                broker.admitClients();
             } catch (RuntimeException | Error e) {
                 // Spring does not destroy a bean whose creation has failed.
                 broker.close();

@@ -151,4 +151,11 @@ final class ClientsDuringRestoreTest {
         withOwnBroker(Broker::startEmbeddedOnly, port)
                 .run(context -> assertTrue(context.getBean(Broker.class).isExposed()));
     }
+
+    @Test
+    void shouldAdmitClientsToABrokerOfTheApplicationWhereTheRestoreIsOff() {
+        withOwnBroker(Broker::startEmbeddedOnly, port)
+                .withPropertyValues("tidemark.backup.restore-if-empty=false")
+                .run(context -> assertTrue(context.getBean(Broker.class).isExposed()));
+    }
 }
