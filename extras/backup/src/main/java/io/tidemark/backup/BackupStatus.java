@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param clusterId the cluster that was backed up
  * @param description its last point that can be read, or null if there is none
+ * @param isReadable whether its manifest and its very last point can be read
  * @param restoredFrom the cluster whose backup was restored into this one, or null
  * @param succeededBy the cluster that continues this one after a restore, or null. A restore prefers its backup
  * @param notes what else the user should know, such as a fork. The wording may change
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record BackupStatus(
         String clusterId,
         @Nullable BackupDescription description,
+        boolean isReadable,
         @Nullable String restoredFrom,
         @Nullable String succeededBy,
         List<String> notes,

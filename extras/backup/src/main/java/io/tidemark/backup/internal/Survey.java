@@ -159,6 +159,7 @@ public final class Survey {
         return new BackupStatus(
                 cluster.id(),
                 cluster.description(),
+                damage == null,
                 origin == null ? null : origin.parent(),
                 successor == null ? null : successor.id(),
                 List.copyOf(notes),

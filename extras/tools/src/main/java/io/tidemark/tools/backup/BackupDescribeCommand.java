@@ -46,7 +46,7 @@ final class BackupDescribeCommand extends LocationCommand {
         }
         BackupStatus first = backups.get(0);
         BackupDescription backup = first.description();
-        if (backup == null && backups.size() == 1) {
+        if (backups.stream().noneMatch(BackupStatus::isReadable)) {
             throw problemOf(first);
         }
         if (ageMax != null) {

@@ -23,13 +23,13 @@ final class BackupJson {
 
     static void write(JsonGenerator json, BackupDescription backup) throws IOException {
         json.writeStartObject();
-        point(json, backup);
+        point(json, backup, backup.isDamaged());
         json.writeEndObject();
     }
 
     static void write(JsonGenerator json, BackupDescription backup, BackupStatus status) throws IOException {
         json.writeStartObject();
-        point(json, backup);
+        point(json, backup, backup.isDamaged() || !status.isReadable());
         json.writeStringField("restoredFrom", status.restoredFrom());
         json.writeStringField("succeededBy", status.succeededBy());
         strings(json, "notes", status.notes());
@@ -37,7 +37,7 @@ final class BackupJson {
         json.writeEndObject();
     }
 
-    private static void point(JsonGenerator json, BackupDescription backup) throws IOException {
+    private static void point(JsonGenerator json, BackupDescription backup, boolean isDamaged) throws IOException {
         json.writeStringField("clusterId", backup.clusterId());
         json.writeStringField("location", backup.location());
         json.writeNumberField("sizeBytes", backup.sizeBytes());
@@ -54,7 +54,7 @@ final class BackupJson {
         });
         objects(json, "behind", backup.behind(), BackupJson::behind);
         objects(json, "gaps", backup.gaps(), BackupJson::gap);
-        json.writeBooleanField("damaged", backup.isDamaged());
+        json.writeBooleanField("damaged", isDamaged);
     }
 
     static void write(JsonGenerator json, BackupVerification result) throws IOException {

@@ -92,11 +92,23 @@ final class BackupChecksTest {
 
         String offer = "--cluster " + first.clusterId();
         assertRun(0, "describe", "PROBLEM");
+        assertRun(0, "describe --json", "\"damaged\":true", "\"damaged\":false");
         assertRun(1, "describe --check 1h", offer);
         assertRun(0, "describe --check 1h " + offer);
         assertRun(1, "verify", offer);
         assertRun(1, "restore --topic orders --as other", offer);
         assertRun(0, "restore --topic orders --as other --accept-loss", "later ones may be lost", "wrote 2 records");
+    }
+
+    // Scripts that were written for release 0.8 know only the exit code and the field "damaged".
+    @Test
+    void shouldFailToDescribeAnOnlyBackupWhoseManifestIsCorrupt() throws Exception {
+        assertRun(0, "describe --json", "\"damaged\":false");
+
+        Files.writeString(Path.of(first.location(), "manifest"), "corrupt");
+
+        assertRun(1, "describe --json", "\"damaged\":true", "--accept-loss");
+        assertRun(1, "describe --cluster " + first.clusterId(), "PROBLEM", first.lastPoint() + ", kept for");
     }
 
     @Test
