@@ -265,6 +265,24 @@ final class History {
                 .toList();
     }
 
+    /** Returns the end of a check's message about damage. Only a later, intact backup allows a deletion. */
+    String adviceOn(ClusterBackup damaged) {
+        final ClusterBackup successor = successorOf(damaged);
+        final Point last = damaged.last();
+        final boolean mayBeFormer = all().stream()
+                .filter(other -> !other.equals(damaged) && other.damage() == null)
+                .filter(other -> other.hasRecords() && !isCatchingUp(other))
+                .anyMatch(other -> other.equals(successor)
+                        || (last != null
+                                && Objects.requireNonNull(other.last()).timeMs()
+                                        > Math.max(last.timeMs(), damaged.updatedMs())));
+        return (successor == null ? alternativeTo(damaged) : "")
+                + (mayBeFormer
+                        ? ". No writer mends the backup of a former cluster; if this is one, and you no longer need"
+                                + " it, delete the directory " + damaged.location()
+                        : "");
+    }
+
     /** Returns the end of a message that offers the newest intact backup and the nearest intact ancestor, if any. */
     String alternativeTo(ClusterBackup damaged) {
         final List<ClusterBackup> intact = all().stream()

@@ -226,7 +226,7 @@ final class JournalReader implements AutoCloseable {
             throw new BackupException(
                     "the latest restore points may be lost, because " + manifestProblem
                             + "; restore the last point that remains with --accept-loss, or put the object back. The"
-                            + " next run of the backup writes it again",
+                            + " next run of that cluster's backup writes it again",
                     new CorruptLogException(manifestProblem));
         }
         return search(endOffset, skipsDamage);

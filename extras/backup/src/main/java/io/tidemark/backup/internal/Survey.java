@@ -136,7 +136,7 @@ public final class Survey {
             notes.add("at the last point, a restore of " + Selection.shorten(unfinished) + " was unfinished");
         }
         if (damage != null) {
-            problems.add(damage.getMessage() + (successor == null ? history.alternativeTo(cluster) : ""));
+            problems.add(damage.getMessage() + history.adviceOn(cluster));
         } else if (last != null && listsObjects) {
             try (JournalReader reader = cluster.open()) {
                 reader.unavailable(last.firstNeeded(), last.offset() + 1)

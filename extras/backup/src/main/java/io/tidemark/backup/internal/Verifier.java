@@ -38,11 +38,11 @@ public final class Verifier implements JournalReader.Handler, ChunkScan.Sink {
         }
         final History history = new History(store, store.clusters(clusterId), false);
         final ClusterBackup cluster = history.find(clusterId);
-        if (cluster == null || found.problems().isEmpty() || history.successorOf(cluster) != null) {
+        if (cluster == null || found.problems().isEmpty()) {
             return found;
         }
         final List<String> problems = new ArrayList<>(found.problems());
-        problems.set(0, problems.get(0) + history.alternativeTo(cluster));
+        problems.set(0, problems.get(0) + history.adviceOn(cluster));
         return new BackupVerification(clusterId, found.verifiedBytes(), List.copyOf(problems), false, found.lost());
     }
 

@@ -426,6 +426,30 @@ class BackupSuccessionTest extends OneBroker {
         assertEquals(cluster.dump("orders"), target.dump("orders"));
     }
 
+    private String verified() {
+        return Backup.verify(store.location, (done, total) -> {}).stream()
+                .flatMap(result -> result.problems().stream())
+                .toList()
+                .toString();
+    }
+
+    // No writer mends a former cluster's backup, so it would fail the checks for ever.
+    @Test
+    void shouldNameTheDirectoryOfADamagedBackupOnlyIfAnIntactOneIsLater() throws InterruptedException, IOException {
+        final BackupDescription newest = backUp(restored());
+        final String advice = "delete the directory " + first.location();
+        damage(first, "missing manifest");
+        assertHas(verified(), advice);
+
+        Files.delete(originOf(newest.clusterId()));
+        assertHas(BackupStatus.read(store.location).get(0).problems(), advice);
+
+        damage(newest, "missing manifest");
+        assertFalse(verified().contains("delete"), this::verified);
+        backUp(cluster, Duration.ofDays(-1));
+        assertFalse(verified().contains("delete"), this::verified);
+    }
+
     @Test
     void shouldNeedNoBackupOfASucceededCluster() throws InterruptedException, IOException {
         final BackupDescription newest = backUp(restored());
