@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.Listener;
@@ -275,11 +276,32 @@ class ListenerLossTest {
         assertEquals(values("old", 0, 11), handled);
     }
 
-    // Each value fills a segment. The listener has handled key "a", and misses its tombstone while "b" fails.
     @Test
     @Tag("long")
     void shouldStillNoticeAMissedTombstoneAfterAnElection() {
         start(1);
+        Listener listener = removeTombstoneWhileARecordFails(2000);
+
+        cluster.close(1);
+        cluster.start(1);
+
+        awaitMissedTombstone(listener);
+    }
+
+    // The failing record exceeds the listener's memory, so the listener drops it and fetches it for each attempt.
+    @Test
+    void shouldStillNoticeAMissedTombstoneWhileShortOfMemory() {
+        int limit = 256 * 1024;
+        start(1);
+        client.close();
+        client = Client.connect(
+                cluster.addresses(), ClientConfig.builder().prefetchBytes(limit).build());
+
+        awaitMissedTombstone(removeTombstoneWhileARecordFails(limit + 1));
+    }
+
+    /** Each value fills a segment. The listener handles key "a", and misses its tombstone while "b" fails. */
+    private Listener removeTombstoneWhileARecordFails(int failingBytes) {
         client.admin()
                 .alterTopic(
                         "in",
@@ -293,9 +315,11 @@ class ListenerLossTest {
                                 "delete.retention.ms",
                                 "0"));
         String padding = "x".repeat(2000);
+        String failing = "b".repeat(failingBytes);
         Producer producer = client.producer();
-        Stream.of("a", "b").forEach(key -> producer.send(IN, key, key + padding).join());
-        Listener listener = startFailingAt("b" + padding);
+        producer.send(IN, "a", padding).join();
+        producer.send(IN, "b", failing).join();
+        Listener listener = startFailingAt(failing);
         // More than the consumer fetches ahead.
         Stream.of("c", "d", "e", "f")
                 .forEach(key -> producer.send(IN, key, padding).join());
@@ -304,10 +328,10 @@ class ListenerLossTest {
             producer.send(IN, "g", padding).join();
             return ListenerCase.read(client, "in").stream().noneMatch(record -> record.key()[0] == 'a');
         });
+        return listener;
+    }
 
-        cluster.close(1);
-        cluster.start(1);
-
+    private static void awaitMissedTombstone(Listener listener) {
         await(
                 "the missed tombstone",
                 () -> listener.status().failures().stream()
