@@ -30,8 +30,8 @@ public record BackupStatus(
      * Examines each cluster at a location that has a restore point or is damaged. It does not list the objects of those
      * that have a successor.
      *
-     * @return at least one. The first is the current backup: the latest of those that have no successor. If one
-     *     of those is damaged, it comes first instead, because a restore fails on it
+     * @return at least one. The first is the current backup: the latest of those that have no successor. One of
+     *     which nothing can be read counts as the latest
      * @throws BackupException if the store cannot be read, or has no restore point that can be read
      */
     public static List<BackupStatus> read(String location) {

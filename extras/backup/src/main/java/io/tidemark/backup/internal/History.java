@@ -278,8 +278,8 @@ final class History {
                                         > Math.max(last.timeMs(), damaged.updatedMs())));
         return (successor == null ? alternativeTo(damaged) : "")
                 + (mayBeFormer
-                        ? ". No writer mends the backup of a former cluster; if this is one, and you no longer need"
-                                + " it, delete the directory " + damaged.location()
+                        ? ". No writer repairs the backup of a former cluster; if this is one, and you no longer"
+                                + " need it, delete the directory " + damaged.location()
                         : "");
     }
 

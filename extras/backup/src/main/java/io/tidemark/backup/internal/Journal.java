@@ -257,7 +257,7 @@ final class Journal implements AutoCloseable {
      * Waits until the store has everything, however slow it is.
      *
      * @throws RemoteStoreException if its requests fail; the log keeps trying
-     * @throws CorruptLogException if the manifest is corrupt, which only a new takeover mends
+     * @throws CorruptLogException if the manifest is corrupt, which only a new takeover repairs
      */
     void upload() throws InterruptedException {
         while (true) {

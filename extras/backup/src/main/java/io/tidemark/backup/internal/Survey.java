@@ -33,8 +33,6 @@ public final class Survey {
         clusters = all.stream()
                 .filter(cluster -> cluster.last() != null || cluster.damage() != null)
                 .sorted(Comparator.comparing(this::hasSuccessor)
-                        // A check judges the first, and must fail if a restore would, however old the damage is.
-                        .thenComparing(cluster -> cluster.damage() == null || hasSuccessor(cluster))
                         .thenComparing(this::isInFuture)
                         .thenComparing(Survey::latestMs, Comparator.reverseOrder()))
                 .toList();

@@ -284,7 +284,9 @@ class BackupSuccessionTest extends OneBroker {
         Files.delete(originOf(idOf(third)));
         final String offer = "--cluster " + idOf(third);
         assertRejected(store.restore(), target, offer);
-        assertHas(BackupStatus.read(store.location).get(0).problems(), offer);
+        final List<BackupStatus> statuses = BackupStatus.read(store.location);
+        assertHas(statuses.get(0), "clusterId=" + idOf(third), "problems=[]");
+        assertHas(statuses.stream().map(BackupStatus::problems).toList(), offer);
     }
 
     @Test
@@ -433,7 +435,7 @@ class BackupSuccessionTest extends OneBroker {
                 .toString();
     }
 
-    // No writer mends a former cluster's backup, so it would fail the checks for ever.
+    // No writer repairs a former cluster's backup, so it would fail 'verify' for ever.
     @Test
     void shouldNameTheDirectoryOfADamagedBackupOnlyIfAnIntactOneIsLater() throws InterruptedException, IOException {
         final BackupDescription newest = backUp(restored());
@@ -442,7 +444,10 @@ class BackupSuccessionTest extends OneBroker {
         assertHas(verified(), advice);
 
         Files.delete(originOf(newest.clusterId()));
-        assertHas(BackupStatus.read(store.location).get(0).problems(), advice);
+        final List<BackupStatus> statuses = BackupStatus.read(store.location);
+        // A check judges the first, and passes as in release 0.8.
+        assertHas(statuses.get(0), "clusterId=" + newest.clusterId(), "problems=[]");
+        assertHas(statuses.get(1).problems(), advice);
 
         damage(newest, "missing manifest");
         assertFalse(verified().contains("delete"), this::verified);

@@ -19,8 +19,7 @@ import picocli.CommandLine.Option;
             "Shows a backup's restore points and topics, and what it lacks.",
             "Needs no cluster, and downloads no records. If several clusters were backed up to the location, the "
                     + "current one comes first: the latest of those that no restore has replaced, even if it is "
-                    + "empty. A damaged one of those comes before it. --until-time of a restore "
-                    + "accepts the printed times."
+                    + "empty. --until-time of a restore accepts the printed times."
         })
 final class BackupDescribeCommand extends LocationCommand {
     @Option(names = "--cluster", paramLabel = "ID", description = "Show only the cluster whose id begins with this.")
