@@ -67,14 +67,12 @@ final class Targets {
 
     /** Sets the targets of the sorted partitions. Those that are not subscribed get none. */
     void assign(Collection<Slot> all, Predicate<Slot> isSubscribed) {
-        all.forEach(slot -> slot.target = null);
+        all.stream().filter(isSubscribed.negate()).forEach(slot -> slot.target = null);
         List<Slot> slots = all.stream().filter(isSubscribed).toList();
         if (electAssignor(shares).equals(GroupRequest.Reconcile.RANGE)) {
-            slots.stream()
-                    .collect(Collectors.groupingBy(slot -> slot.name.topic()))
-                    .values()
-                    .forEach(this::assignRanges);
+            assignRanges(slots);
         } else {
+            slots.forEach(slot -> slot.target = null);
             // In this order, a member gives up a part of each topic instead of whole topics.
             assignUniformly(slots.stream()
                     .sorted(Comparator.comparingInt(slot -> slot.name.partition()))
@@ -82,16 +80,33 @@ final class Targets {
         }
     }
 
-    private void assignRanges(List<Slot> ofTopic) {
-        int[] members = readersOf(ofTopic.get(0)).stream().toArray();
-        int start = 0;
-        for (int i = 0; i < members.length; i++) {
-            int length = ofTopic.size() / members.length + (i < ofTopic.size() % members.length ? 1 : 0);
-            for (Slot slot : ofTopic.subList(start, start + length)) {
-                slot.target = shares.get(members[i]);
+    private void assignRanges(List<Slot> slots) {
+        record Layout(BitSet readers, int partitions) {}
+
+        boolean isSticky = shares.stream().allMatch(Targets::allowsStickyRanges);
+        Map<String, List<Slot>> topics = slots.stream()
+                .collect(Collectors.groupingBy(slot -> slot.name.topic(), TreeMap::new, Collectors.toList()));
+        Map<Layout, List<List<Slot>>> byLayout = topics.values().stream()
+                .collect(Collectors.groupingBy(topic -> new Layout(readersOf(topic.get(0)), topic.size())));
+        byLayout.forEach((layout, alike) -> {
+            RangeTargets ranges = new RangeTargets(
+                    layout.readers().stream().mapToObj(shares::get).toList(), alike);
+            if (isSticky) {
+                ranges.assignStickily();
+            } else {
+                ranges.assignConsecutively();
             }
-            start += length;
-        }
+        });
+    }
+
+    /**
+     * A Kafka consumer that names {@code range} expects Kafka's result. A static member's range follows from its
+     * instance id, so its process may rely on getting the same partition numbers in another group.
+     */
+    private static boolean allowsStickyRanges(Share share) {
+        return share.isClassic()
+                && share.member.allowsIncremental()
+                && share.member.join.instanceId().isEmpty();
     }
 
     private void assignUniformly(List<Slot> slots) {

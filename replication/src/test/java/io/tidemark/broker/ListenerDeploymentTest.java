@@ -52,7 +52,7 @@ class ListenerDeploymentTest extends ListenerCase {
         send(2, "moved");
 
         start(kind);
-        awaitShares(3, 1, 2);
+        awaitShares(3, 2, 1);
         send(3, "kept");
         awaitHandled("kept");
         second.close();

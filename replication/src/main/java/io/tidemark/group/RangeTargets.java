@@ -1,0 +1,102 @@
+package io.tidemark.group;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run of the {@code range} assignor over topics that have the same readers and partition count. It chooses one
+ * member for each partition number, so the topics stay co-partitioned.
+ */
+final class RangeTargets {
+    private final List<Share> readers;
+    private final List<List<Slot>> topics;
+    /** By partition number. */
+    private final @Nullable Share[] chosen;
+    /** How many more partition numbers each reader gets. */
+    private final Map<Share, Integer> room = new HashMap<>();
+
+    /** Takes the readers in the order of their ranges, and the sorted partitions of each topic. */
+    RangeTargets(List<Share> readers, List<List<Slot>> topics) {
+        this.readers = readers;
+        this.topics = topics;
+        chosen = new Share[topics.get(0).size()];
+    }
+
+    /** Gives Kafka's result, which depends only on the order of the readers. */
+    void assignConsecutively() {
+        shareOut(readers);
+        assignRest();
+    }
+
+    /** Gives shares of the same sizes, but moves as few partitions as possible. */
+    void assignStickily() {
+        // A topic that the members subscribe to one after the other has fewer holders, and follows the older topics.
+        List<Slot> model = topics.stream()
+                .max(Comparator.comparingInt(topic -> countByHolder(topic).size()))
+                .orElseThrow();
+        Map<Share, Integer> held = countByHolder(model);
+        List<Share> byHeld = new ArrayList<>(readers);
+        byHeld.sort(Comparator.comparingInt(reader -> -held.getOrDefault(reader, 0)));
+        shareOut(byHeld);
+        keep(model, Slot::assignee);
+        keep(model, slot -> slot.target);
+        assignRest();
+    }
+
+    /** A partition that is in no assignment counts for the member that waits for it. */
+    private static Map<Share, Integer> countByHolder(List<Slot> topic) {
+        Map<Share, Integer> counts = new HashMap<>();
+        topic.stream()
+                .map(slot -> slot.assignee() != null ? slot.assignee() : slot.target)
+                .filter(Objects::nonNull)
+                .forEach(holder -> counts.merge(holder, 1, Integer::sum));
+        return counts;
+    }
+
+    /** The first members get the remainder. */
+    private void shareOut(List<Share> members) {
+        for (int i = 0; i < members.size(); i++) {
+            room.put(members.get(i), chosen.length / members.size() + (i < chosen.length % members.size() ? 1 : 0));
+        }
+    }
+
+    private void keep(List<Slot> topic, Function<Slot, @Nullable Share> holderOf) {
+        for (int number = 0; number < chosen.length; number++) {
+            Share holder = holderOf.apply(topic.get(number));
+            if (chosen[number] == null && holder != null && hasRoom(holder)) {
+                choose(number, holder);
+            }
+        }
+    }
+
+    /** Fills the readers' shares in order, and sets the targets in all topics. */
+    private void assignRest() {
+        int next = 0;
+        for (int number = 0; number < chosen.length; number++) {
+            if (chosen[number] == null) {
+                while (!hasRoom(readers.get(next))) {
+                    next++;
+                }
+                choose(number, readers.get(next));
+            }
+            for (List<Slot> topic : topics) {
+                topic.get(number).target = chosen[number];
+            }
+        }
+    }
+
+    private boolean hasRoom(Share member) {
+        return room.getOrDefault(member, 0) > 0;
+    }
+
+    private void choose(int number, Share member) {
+        chosen[number] = member;
+        room.merge(member, -1, Integer::sum);
+    }
+}
