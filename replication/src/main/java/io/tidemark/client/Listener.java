@@ -7,7 +7,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * A member of a consumer group that passes each record of a topic to a handler: at least once, and in order within a
- * partition. It commits an offset only after the handler has returned, or the record's dead letter is stored.
+ * partition or {@linkplain Builder#orderedByKey a key}. It commits an offset only after the handler has returned, or
+ * the record's dead letter is stored.
  *
  * <pre>{@code
  * Listener billing = client.listen(orders, "billing")
@@ -99,8 +100,30 @@ public interface Listener extends AutoCloseable {
         /** The default pause after the first attempt: 200 ms. */
         Duration DEFAULT_BACKOFF = Duration.ofMillis(200);
 
-        /** Sets how many partitions are handled at the same time: 1 to 10,000, default 1. */
+        /** Sets how many partitions or {@linkplain #orderedByKey keys} are handled at once: 1 to 10,000, default 1. */
         Builder<T> workers(int count);
+
+        /**
+         * Keeps the order only within each key, so that the {@link #workers} also share the records of one partition.
+         * A slow or failing record then holds up only its key, wherever these methods say that its partition waits.
+         * Records without a key have no order.
+         *
+         * <p><b>Declare the errors of an outage as {@linkplain #temporaryIf temporary}.</b> Otherwise up to 256 records
+         * of each partition use their attempts at once, and become dead letters.
+         *
+         * <p>The committed offset stays at the first unfinished record, and its metadata says what is finished above
+         * it. A member without this setting ignores that, and handles those records again.
+         *
+         * <p>A partition handles at most 256 keys at once, and waits while that many are failing. It waits earlier if
+         * the listener has more failing keys than one for each 4 KiB of its memory. Records that pile up behind a key
+         * are read from the log again, so the topic must retain them until then.
+         *
+         * <p>{@link #start} throws {@link IllegalArgumentException} if the listener is also {@link #transactional}, and
+         * {@link #startBatches} always does.
+         */
+        default Builder<T> orderedByKey() {
+            throw Unimplemented.method(Builder.class, "orderedByKey", this);
+        }
 
         /**
          * Sets how often a record is tried before it becomes a dead letter. Without dead letters, it then counts as

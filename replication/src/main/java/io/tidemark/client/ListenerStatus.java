@@ -9,7 +9,9 @@ import java.util.List;
  * @param group its consumer group
  * @param state its state
  * @param partitions the partitions that it owns
- * @param failures what it currently fails at, with at most one record of each partition and of each delay
+ * @param failures what it currently fails at, with at most one record of each partition and of each delay.
+ *     With {@link Listener.Builder#orderedByKey}, that is the oldest stuck record, and only its key waits. A further
+ *     failure without an offset says that the whole partition does
  * @param handled the number of records whose handler has returned, and whose sends are stored
  * @param deadLetters the number of dead letters that it has stored
  */
@@ -27,7 +29,7 @@ public record ListenerStatus(
         JOINING,
         /** It handles the records of its partitions, if it has any. Some of them may wait for a retry. */
         RUNNING,
-        /** One of its failures is {@linkplain Failure#isStuck stuck}. The other partitions continue. */
+        /** One of its failures is {@linkplain Failure#isStuck stuck}. The other partitions or keys continue. */
         STUCK,
         /** It has ended, because its client has failed or its embedded broker has stopped. */
         FAILED,

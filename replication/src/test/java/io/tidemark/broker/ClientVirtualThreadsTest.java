@@ -177,9 +177,11 @@ class ClientVirtualThreadsTest {
                     .executor(VirtualThreads.executor())
                     .workers(2)
                     .transactional()
-                    .start(message -> message.send(BILLS, "key", message.value())));
+                    .start(message -> message.send(BILLS, message.value(), message.value())));
             final Listener reader = get(() -> client.listen(BILLS, "reader")
                     .executor(VirtualThreads.executor())
+                    .orderedByKey()
+                    .workers(4)
                     .consumer(config -> config.isolationLevel(IsolationLevel.READ_COMMITTED))
                     .start(message -> billed.add(message.value())));
 

@@ -413,6 +413,91 @@ class ListenerLossTest {
         assertEquals(values("new", 3, 9), handled.subList(3, handled.size()));
     }
 
+    // Record 2 keeps failing, or 6 hangs. Each has a key of its own, and all others are finished up to offset 10.
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "false, true"})
+    void shouldHandleAllNewRecordsBelowTheCursorOfKeys(boolean isTakenOver, boolean hangs) throws IOException {
+        start(1);
+        send("old", 0, 10);
+        Listener listener = listen(false)
+                .orderedByKey()
+                .workers(2)
+                .temporaryError(IOException.class)
+                .backoff(Duration.ZERO)
+                .start(message -> {
+                    if (hangs) {
+                        holdAt("old 6", message);
+                    } else if (isDown.get()) {
+                        failAt("old 2", message);
+                    }
+                    handled.add(message.value());
+                });
+        await("the other records", () -> listener.status().handled() == 9);
+        if (isTakenOver) {
+            listener.stop();
+        }
+        losePower("in", 4);
+        send("new", 4, 14);
+        listener.start();
+
+        // The new record at offset 6 has the key of the one that hangs.
+        await("the new records", () -> handled.size() == (hangs ? 18 : 19));
+        awaitCommitted(hangs ? 4 : 2);
+        isDown.set(false);
+        mayContinue.complete(true);
+        awaitCommitted(14);
+        assertEquals(
+                Stream.concat(values("old", 0, 10).stream(), values("new", 4, 14).stream())
+                        .sorted()
+                        .toList(),
+                handled.stream().sorted().toList());
+    }
+
+    // The open key's offset is beyond the new end of the log, and its commit has no epoch of its own.
+    @Test
+    void shouldFindALossWhileItReadsAgainForAKey() throws IOException {
+        start(1);
+        send("old", 0, 10);
+        Listener listener = listen(false).orderedByKey().workers(2).start(message -> {
+            failAt("old 2", message);
+            failAt("old 8", message);
+            handled.add(message.value());
+        });
+        await("the other records", () -> listener.status().handled() == 8);
+        listener.stop();
+        losePower("in", 4);
+        listener.start();
+        await("the loss", () -> lostMetric() == 6);
+
+        send("new", 4, 10);
+        await("the new records", () -> handled.containsAll(values("new", 4, 10)));
+        assertEquals(14, handled.size());
+    }
+
+    @Test
+    void shouldKeepTheBufferedCopiesOfKeysAndHandleTheNewOnes() throws IOException {
+        start(1);
+        listen(false).orderedByKey().workers(3).retryAfter(Duration.ofMillis(1)).start(message -> {
+            if (message.attempt() == 1) {
+                throw new IOException("the first attempt");
+            }
+            holdAt("old 0", message);
+            holdAt("old 1", message);
+            handled.add(message.value());
+        });
+        send("old", 0, 4);
+        await("the other copies", () -> handled.size() == 2);
+        awaitCommitted(4);
+        losePower(RETRIES, 0);
+        await("the loss", () -> lostMetric() == 4);
+        send("new", 4, 10);
+        awaitCommitted(10);
+        mayContinue.complete(true);
+
+        await("all records", () -> handled.size() == 10);
+        assertEquals(10, handled.stream().distinct().count());
+    }
+
     @Test
     void shouldStopAListenerWithoutAReset() throws IOException {
         start(1);

@@ -139,11 +139,20 @@ public enum MetricName {
             "Offsets that were read, and then lost in a power failure or an unclean election",
             "group",
             "topic"),
+    LISTENER_RECORDS_REREAD(
+            COUNTER, "Records read again for keys that had fallen behind, with `orderedByKey`", "group", "topic"),
+    LISTENER_KEYS_OPEN(GAUGE, "Keys that are being handled or wait for it, with `orderedByKey`", "group", "topic"),
+    LISTENER_KEYS_FAILING(GAUGE, "Those of the open keys whose record has failed", "group", "topic"),
     LISTENER_DEAD_LETTERS(COUNTER, "Dead letters stored", "group", "topic"),
     LISTENER_BUFFER_USED_BYTES(GAUGE, "Memory of the records that wait for their handler", "group", "topic"),
     LISTENER_STUCK(
             GAUGE, "1 if the listener is stuck at a record, cannot read or commit, or has failed", "group", "topic"),
-    LISTENER_STUCK_OFFSET(GAUGE, "The offset of a record at which a partition is stuck", "group", "topic", "partition");
+    LISTENER_STUCK_OFFSET(
+            GAUGE,
+            "The offset of a record at which a partition, or its oldest stuck key, waits",
+            "group",
+            "topic",
+            "partition");
 
     private final String key = name().toLowerCase(Locale.ROOT).replace('_', '.');
     private final Metric.Type type;

@@ -10,13 +10,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.Restore;
 import io.tidemark.client.IsolationLevel;
+import io.tidemark.client.Listener;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.Topic;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.ValueCodec;
 import io.tidemark.log.Compression;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.testing.TestSeed;
@@ -185,6 +188,31 @@ class RoundTripTest extends OneBroker {
         assertEquals(100, cluster.committed("ahead", "orders"));
         assertEquals(10, cluster.committed("late", "orders"));
         assertEquals(Map.of(), cluster.admin().listConsumerGroupOffsets(RestoreMark.GROUP));
+    }
+
+    // The progress says that all records but the first are finished. A restored log may have others at their offsets.
+    @Test
+    void shouldLetNoListenerSkipRecordsByTheProgressOfItsKeys() throws InterruptedException {
+        final Topic<byte[]> orders = Topic.of("orders", ValueCodec.bytes());
+        try (Producer producer = cluster.client().producer()) {
+            List.of("a", "b", "c")
+                    .forEach(key -> producer.send(orders, key, bytes(1)).join());
+        }
+        try (Listener before = cluster.client()
+                .listen(orders, "billing")
+                .orderedByKey()
+                .start(message -> {
+                    assertNotEquals(0, message.record().offset());
+                })) {
+            await("the later records", () -> before.status().handled() == 2);
+        }
+
+        backUpAndReplace("orders");
+
+        try (Listener after =
+                cluster.client().listen(orders, "billing").orderedByKey().start(message -> {})) {
+            await("all records", () -> after.status().handled() == 3);
+        }
     }
 
     @Test

@@ -130,6 +130,11 @@ final class ChunkReader {
             listener.onRecordsLost(lost);
             return true;
         }
+        if (listener != null
+                && failure instanceof OffsetOutOfRangeException outside
+                && listener.onOutOfRange(outside)) {
+            return true;
+        }
         final boolean resets = policy == OffsetReset.EARLIEST || policy == OffsetReset.LATEST;
         if (resets && failure instanceof OffsetOutOfRangeException) {
             partition.failure(failure);

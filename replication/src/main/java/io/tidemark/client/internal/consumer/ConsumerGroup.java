@@ -11,6 +11,7 @@ import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.GroupRequests;
 import io.tidemark.client.internal.agent.RevokedRecords;
 import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.group.RebalanceMark;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
@@ -251,7 +252,8 @@ final class ConsumerGroup {
                             + offsets.keySet() + ", assigned=" + assignment.names(),
                     false));
         }
-        return track(commits.explicit(sender(), offsets));
+        final boolean forgetsRecords = listener instanceof RetryTopics.Watcher watcher && watcher.forgetsRecords();
+        return track(commits.explicit(sender(), offsets, !forgetsRecords));
     }
 
     void onDelivered() {

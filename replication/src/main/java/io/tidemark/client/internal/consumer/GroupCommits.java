@@ -67,9 +67,14 @@ final class GroupCommits {
         return send(new Commit(sender, offsets, Map.of(), rewound, false), offsets);
     }
 
-    /** Adds the topic ids and missing leader epochs that the consumer has seen. Takes ownership of the map. */
+    /**
+     * Adds the topic ids and missing leader epochs that the consumer has seen. Takes ownership of the map.
+     *
+     * @param holdsFetched whether the application still has the fetched records after the offsets. If not, it has
+     *     missed a tombstone among them that compaction removes
+     */
     CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> explicit(
-            Membership sender, Map<TopicPartition, OffsetAndMetadata> offsets) {
+            Membership sender, Map<TopicPartition, OffsetAndMetadata> offsets, boolean holdsFetched) {
         final Map<TopicPartition, OffsetAndMetadata> completed = new LinkedHashMap<>(offsets);
         final Map<TopicPartition, UUID> ids = new HashMap<>();
         offsets.forEach((name, at) -> {
@@ -82,7 +87,7 @@ final class GroupCommits {
                 }
             }
         });
-        return send(new Commit(sender, completed, ids, List.of(), true), offsets);
+        return send(new Commit(sender, completed, ids, List.of(), holdsFetched), offsets);
     }
 
     private record Commit(
@@ -90,7 +95,7 @@ final class GroupCommits {
             Map<TopicPartition, OffsetAndMetadata> offsets,
             Map<TopicPartition, UUID> topicIds,
             List<TopicPartition> rewound,
-            boolean isExplicit) {}
+            boolean holdsFetched) {}
 
     private CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> send(
             Commit commit, Map<TopicPartition, OffsetAndMetadata> reported) {
@@ -213,7 +218,7 @@ final class GroupCommits {
             final UUID id = read.getOrDefault(name, topic.topicId());
             final TombstoneCheck check = checks.get(name);
             final long safeBelow =
-                    check == null ? GroupOffset.UNCHECKED : check.toCommit(at.offset(), commit.isExplicit);
+                    check == null ? GroupOffset.UNCHECKED : check.toCommit(at.offset(), commit.holdsFetched);
             result.add(new GroupOffset(
                     name.topic(), id, name.partition(), at.offset(), at.leaderEpoch(), at.metadata(), safeBelow));
         });

@@ -50,12 +50,12 @@ final class TombstoneCheck {
         return true;
     }
 
-    /** Returns the value to commit with an offset. An explicit one may lie before records that were read. */
-    long toCommit(long offset, boolean isExplicit) {
+    /** Returns the value to commit with an offset. The application may hold fetched tombstones after it. */
+    long toCommit(long offset, boolean holdsFetched) {
         if (safeBelow == GroupOffset.UNCHECKED || offset <= emptyUpTo) {
             return offset <= logStart ? GroupOffset.UNCHECKED : logSafeBelow;
         }
-        final long value = isExplicit ? Math.max(safeBelow, passedBelow) : safeBelow;
+        final long value = holdsFetched ? Math.max(safeBelow, passedBelow) : safeBelow;
         // Equivalent for a reader that has reached it, and smaller in the coordinator.
         return value <= offset ? 0 : value;
     }

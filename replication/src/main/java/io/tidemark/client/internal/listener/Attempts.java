@@ -68,7 +68,7 @@ final class Attempts<T> {
             throws IOException {
         final byte[] bytes = record.value();
         final T value = bytes == null ? null : handling.codec().decode(bytes);
-        if (settings.stage() > 0) {
+        if (settings.holdsCopies()) {
             final History history = History.of(record, settings);
             return new DecodedMessage<>(history.original(), value, history.attempts() + attempt, settings, first);
         }

@@ -6,6 +6,7 @@ import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.text.LogText;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -35,7 +36,7 @@ final class ClientListener {
         this.settings = settings;
         this.report = new ListenerReport(settings, owner.clock().nanoTime());
         final String name = "tidemark-listener-" + LogText.escape(settings.group());
-        this.ownWorkers = new Workers(name + "-worker", () -> backlogs().threadsMax());
+        this.ownWorkers = new Workers(name + "-worker", () -> backlogs().tasks().threadsMax());
         this.dispatcher = new Dispatcher(
                 owner, settings, handling, Objects.requireNonNullElse(settings.executor(), ownWorkers), report);
         final Runner runner = new Runner(name);
@@ -65,7 +66,12 @@ final class ClientListener {
         }
     }
 
-    Backlogs backlogs() {
+    /** See {@link Scheduler#isWorking}. */
+    boolean isWorking(long nowNs) {
+        return dispatcher.scheduler().isWorking(nowNs);
+    }
+
+    private Backlogs backlogs() {
         return dispatcher.backlogs();
     }
 
@@ -75,9 +81,10 @@ final class ClientListener {
 
     ListenerStatus status() {
         final long nowNs = owner.clock().nanoTime();
+        final List<Backlog> assigned = backlogs().assigned();
         return report.status(
-                backlogs().assigned(),
-                backlogs().overdue(nowNs),
+                assigned,
+                backlogs().tasks().overdue(assigned, nowNs),
                 dispatcher.retries().denial(),
                 nowNs);
     }
@@ -87,7 +94,7 @@ final class ClientListener {
     }
 
     void addMetrics(SnapshotBuilder snapshot) {
-        report.addMetrics(snapshot, status(), waiting());
+        report.addMetrics(snapshot, status(), backlogs().assigned(), waiting());
     }
 
     void close() {
@@ -104,7 +111,7 @@ final class ClientListener {
     /** Returns at once on a thread that the close waits for. Keeps the interrupt status. */
     void awaitClosed(long deadlineNs) {
         final Thread caller = Thread.currentThread();
-        if (caller == thread || owner.isClientThread() || dispatcher.backlogs().isWorker(caller)) {
+        if (caller == thread || owner.isClientThread() || backlogs().tasks().isWorker(caller)) {
             return;
         }
         // An earlier interrupt, as in a task that is shutting down, must not cost the commit. A new one ends the wait.

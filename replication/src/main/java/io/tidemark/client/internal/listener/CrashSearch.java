@@ -2,6 +2,8 @@ package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.internal.support.Deadlines;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -19,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>A crash in a step of one record uses an attempt. Another handler may have caused it, so the further attempts
  *       run in {@link Isolation}, and a dead letter needs at least one of those.
  * </ol>
+ *
+ * <p>If the partition is ordered by key, every step has one record and runs beside those of other keys. While keys are
+ * open, the {@link Progress} holds the mark, with the crashes of each key.
  */
 final class CrashSearch {
     private static final String PREFIX = "tidemark.listener:";
@@ -41,42 +46,86 @@ final class CrashSearch {
     /** The end of the step in which the previous owner crashed, or 0. */
     private final long suspectEnd;
 
-    /** The crashes during attempts at the last record of that step. */
-    private int crashes;
+    /** The crashes during attempts at the last record of that step, or at the first of each key, by their offsets. */
+    private final Map<Long, Integer> crashes = new HashMap<>();
 
     private int stepsLeft;
     private boolean needsMark;
 
-    /** Ignores metadata that is not a mark. */
-    CrashSearch(ListenerSettings settings, @Nullable OffsetAndMetadata committed, long nowNs) {
-        final Matcher mark = MARK.matcher(committed == null ? "" : committed.metadata());
-        final boolean hasCrashed = mark.matches();
+    private CrashSearch(ListenerSettings settings, boolean hasCrashed, long suspectEnd, long nowNs) {
         this.settings = settings;
         this.singlesEndNs = nowNs + (settings.batchSize() == 1 ? SINGLES_NS : 0);
-        this.suspectEnd = hasCrashed ? Long.parseLong(mark.group(1)) : 0;
-        this.crashes = hasCrashed ? Integer.parseInt(mark.group(2)) : 0;
+        this.suspectEnd = suspectEnd;
         this.stepsLeft = hasCrashed ? STEPS : 0;
         this.needsMark = settings.deadLetters() != null;
     }
 
+    static CrashSearch none(ListenerSettings settings) {
+        return new CrashSearch(settings, false, 0, 0);
+    }
+
+    /** Continues from the commit of the previous owner. Ignores metadata that is not a mark. */
+    static CrashSearch after(@Nullable OffsetAndMetadata committed, ListenerSettings settings, long nowNs) {
+        final Matcher mark = MARK.matcher(committed == null ? "" : committed.metadata());
+        if (settings.deadLetters() == null || !mark.matches()) {
+            return none(settings);
+        }
+        final CrashSearch search = new CrashSearch(settings, true, Long.parseLong(mark.group(1)), nowNs);
+        search.count(search.suspectEnd - 1, Integer.parseInt(mark.group(2)));
+        return search;
+    }
+
+    /** Continues from the progress of the previous owner. */
+    static CrashSearch afterKeys(Progress progress, ListenerSettings settings, long nowNs) {
+        if (settings.deadLetters() == null) {
+            return none(settings);
+        }
+        final CrashSearch search = new CrashSearch(settings, progress.isMarked(), 0, nowNs);
+        progress.keys().forEach(key -> search.count(key.offset(), key.crashes()));
+        return search;
+    }
+
+    private void count(long offset, int times) {
+        if (times > 0) {
+            crashes.put(offset, times);
+        }
+    }
+
     int crashesAt(long offset) {
-        return offset == suspectEnd - 1 ? crashes : 0;
+        return crashes.isEmpty() ? 0 : crashes.getOrDefault(offset, 0);
+    }
+
+    /** Returns the crashes that the next owner must find for a key's first record, if this turn never ends. */
+    int crashesToStore(long offset, @Nullable Turn running) {
+        final Mark mark = running == null ? null : running.mark();
+        final boolean isAtRisk =
+                mark != null && mark.isStep() && mark.position().offset() == offset;
+        return crashesAt(offset) + (isAtRisk ? 1 : 0);
     }
 
     /** Returns the attempts that crashes have used of a record. */
     Retry retryAt(long offset, long nowNs) {
+        final int times = crashesAt(offset);
         final Throwable error = new IllegalStateException("the process ended or lost its partition during an attempt:"
-                + " times=" + crashes + "; look for the cause in its log, such as a lack of memory");
+                + " times=" + times + "; look for the cause in its log, such as a lack of memory");
         final int attempts = settings.attempts() + settings.delaysMs().size();
-        return Retry.of(offset, crashes, error, crashes >= Math.max(2, attempts), nowNs);
+        return Retry.of(offset, times, error, times >= Math.max(2, attempts), nowNs);
+    }
+
+    private boolean isStep(long offset) {
+        return stepsLeft > 0 || crashesAt(offset) > 0;
+    }
+
+    private boolean isAmongFirst(long offset, long nowNs) {
+        return offset < suspectEnd || !Deadlines.passed(nowNs, singlesEndNs);
     }
 
     /** Returns the most records for a turn that starts at this offset. */
     int recordsMax(long offset, long nowNs) {
-        if (stepsLeft == 0) {
+        if (!isStep(offset)) {
             return Integer.MAX_VALUE;
         }
-        final boolean isSingle = offset < suspectEnd || !Deadlines.passed(nowNs, singlesEndNs);
+        final boolean isSingle = settings.isOrderedByKey() || isAmongFirst(offset, nowNs);
         return isSingle ? 1 : settings.batchSize() * Math.max(1, STEP_RECORDS / settings.batchSize());
     }
 
@@ -84,10 +133,10 @@ final class CrashSearch {
     @Nullable
     Mark begin(OffsetAndMetadata start, long last, long nowNs) {
         final long first = start.offset();
-        if (stepsLeft == 0) {
+        if (!isStep(first)) {
             return needsMark ? new Mark(Positions.with(start, metadata()), false, false) : null;
         }
-        stepsLeft -= recordsMax(first, nowNs) > 1 ? 1 : 0;
+        stepsLeft -= stepsLeft > 0 && !isAmongFirst(first, nowNs) ? 1 : 0;
         final int count = first == last ? crashesAt(first) + 1 : 0;
         return new Mark(Positions.with(start, PREFIX + (last + 1) + ":" + count), true, count > 1);
     }
@@ -97,13 +146,13 @@ final class CrashSearch {
     }
 
     /** A process that is killed again and again while it waits for a service must not blame the record. */
-    void onTemporaryError() {
-        crashes = 0;
+    void onTemporaryError(long offset) {
+        crashes.remove(offset);
     }
 
     /** Returns the metadata for a commit outside a step. */
     String metadata() {
-        return settings.deadLetters() == null ? "" : PREFIX + suspectEnd + ":" + crashes;
+        return settings.deadLetters() == null ? "" : PREFIX + suspectEnd + ":" + crashesAt(suspectEnd - 1);
     }
 
     /** Returns the metadata for the last commit, which passes an unfinished search to the next owner. */

@@ -42,6 +42,7 @@ final class Dispatcher implements RetryTopics.Watcher {
     private final ListenerReport report;
     private final Outputs outputs;
     private final Backlogs backlogs;
+    private final Scheduler scheduler;
     private final Commits commits;
     private final RetryTopic retries;
     private volatile Consumer consumer;
@@ -74,19 +75,21 @@ final class Dispatcher implements RetryTopics.Watcher {
                 settings,
                 () -> backlogs().assigned());
         this.retries = new RetryTopic(admin, owner.clocks(), settings, waiting);
-        this.backlogs = new Backlogs(
-                new Turn.Context(settings, handling, outputs, deadLetters, retries, this::signal),
-                executor,
-                report,
-                commits,
-                owner.isolation(),
-                owner::leaderEpoch);
+        final Turn.Context context =
+                new Turn.Context(settings, handling, outputs, deadLetters, retries, clock, this::signal);
+        this.backlogs = new Backlogs(context, report, owner::topic);
+        this.scheduler = new Scheduler(backlogs, context, executor, commits, owner.isolation());
         this.consumer = owner.client().consumer(settings.consumer());
     }
 
     /** Thread-safe. */
     Backlogs backlogs() {
         return backlogs;
+    }
+
+    /** Thread-safe. */
+    Scheduler scheduler() {
+        return scheduler;
     }
 
     /** Thread-safe. */
@@ -107,8 +110,19 @@ final class Dispatcher implements RetryTopics.Watcher {
     @Override
     public void onRecordsLost(RecordsLostException lost) {
         final TopicPartition name = new TopicPartition(lost.topic(), lost.partition());
-        backlogs.get(name).onRecordsLost(lost.fromOffset(), consumer, clock.nanoTime());
+        backlogs.get(name).onRecordsLost(lost.fromOffset(), clock.nanoTime());
         report.onRecordsLost(name, lost.fromOffset(), lost.toOffset());
+    }
+
+    @Override
+    public boolean onOutOfRange(OffsetOutOfRangeException failure) {
+        final Backlog backlog = backlogs.get(new TopicPartition(failure.topic(), failure.partition()));
+        return backlog.ordering().onOutOfRange(failure, clock.nanoTime());
+    }
+
+    @Override
+    public boolean forgetsRecords() {
+        return settings.isOrderedByKey();
     }
 
     /** Thread-safe. */
@@ -197,8 +211,8 @@ final class Dispatcher implements RetryTopics.Watcher {
         }
 
         final long nowNs = clock.nanoTime();
-        backlogs.endTurns(nowNs);
-        backlogs.startTurns(nowNs);
+        scheduler.endTurns(nowNs);
+        scheduler.startTurns(nowNs);
         long waitNs = Math.min(POLL_MAX_NS, backlogs.limit(owner.shareBytes(), nowNs));
         if (!settings.isTransactional()) {
             waitNs = Math.min(waitNs, commits.tick(consumer, backlogs, nowNs));
@@ -209,14 +223,14 @@ final class Dispatcher implements RetryTopics.Watcher {
             return;
         }
         if (backlogs.isFull()) {
-            if (!backlogs.needsStep(nowNs)) {
+            if (!scheduler.needsStep(nowNs)) {
                 LockSupport.parkNanos(waitNs);
             }
             return;
         }
         isWaiting = true;
         try {
-            if (!backlogs.needsStep(nowNs) && !isClosing && poll(waitNs) < 0) {
+            if (!scheduler.needsStep(nowNs) && !isClosing && poll(waitNs) < 0) {
                 LockSupport.parkNanos(FAILURE_PAUSE_NS);
             }
         } finally {
@@ -249,7 +263,6 @@ final class Dispatcher implements RetryTopics.Watcher {
     private void halt(String topic, int partition, TidemarkException failure) {
         final Backlog backlog = backlogs.get(new TopicPartition(topic, partition));
         backlog.onReadFailed(failure);
-        backlog.pause(consumer, true);
         report.onHalted(backlog.name(), failure, clock.nanoTime());
     }
 
@@ -277,24 +290,24 @@ final class Dispatcher implements RetryTopics.Watcher {
     private void release(boolean mayCommit) {
         report.isMember(false);
         final long stopDeadlineNs = Deadlines.after(clock.nanoTime(), settings.stopTimeoutNs());
-        while (!backlogs.cancelTurns()) {
+        while (!scheduler.cancelTurns()) {
             final long nowNs = clock.nanoTime();
             if (Deadlines.passed(nowNs, stopDeadlineNs) || (isClosing && Deadlines.passed(nowNs, closeDeadlineNs))) {
                 break;
             }
             Thread.interrupted();
-            LockSupport.parkNanos(Backlogs.SLICE_NS);
+            LockSupport.parkNanos(WorkerTask.SLICE_NS);
         }
         try {
             if (mayCommit) {
-                backlogs.endTurns(clock.nanoTime());
+                scheduler.endTurns(clock.nanoTime());
             }
             // With transactions, this only removes the marks. The next generation rejects a late copy of it.
             if (mayCommit && (!settings.isTransactional() || settings.deadLetters() != null)) {
                 commits.commitLast(consumer, backlogs, clock, LAST_COMMIT_NS);
             }
         } finally {
-            report.onInterrupted(backlogs.revoke(clock.nanoTime()), clock.nanoTime());
+            report.onInterrupted(scheduler.revoke(clock.nanoTime()), clock.nanoTime());
             commits.reset(clock.nanoTime());
         }
     }
@@ -303,7 +316,7 @@ final class Dispatcher implements RetryTopics.Watcher {
     void cleanUp() {
         // First, so that both consumers wait for absent brokers at the same time.
         retries.beginClose();
-        backlogs.revoke(clock.nanoTime());
+        scheduler.revoke(clock.nanoTime());
         consumer.closeWithoutCommit();
         outputs.close();
         retries.awaitClosed();

@@ -44,6 +44,7 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
     private Duration backoff = DEFAULT_BACKOFF;
     private @Nullable String deadLetters;
     private boolean isTransactional;
+    private boolean isOrderedByKey;
     private @Nullable Executor executor;
     private Duration stopTimeout = Duration.ofSeconds(30);
     private ConsumerConfig consumer;
@@ -63,6 +64,12 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
     public Listener.Builder<T> workers(int count) {
         require(count >= 1 && count <= WORKERS_MAX, "workers=" + count + ", allowed: 1 to " + WORKERS_MAX);
         workers = count;
+        return this;
+    }
+
+    @Override
+    public Listener.Builder<T> orderedByKey() {
+        isOrderedByKey = true;
         return this;
     }
 
@@ -163,13 +170,25 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
     @Override
     public Listener start(MessageHandler<T> handler) {
         Objects.requireNonNull(handler, "handler");
-        return startBatches(1, messages -> handler.handle(messages.get(0)));
+        return build(1, messages -> handler.handle(messages.get(0)));
     }
 
     @Override
     public Listener startBatches(int sizeMax, BatchHandler<T> handler) {
         Objects.requireNonNull(handler, "handler");
         require(sizeMax >= 1 && sizeMax <= BATCH_SIZE_MAX, "batch=" + sizeMax + ", allowed: 1 to " + BATCH_SIZE_MAX);
+        require(
+                !isOrderedByKey,
+                "orderedByKey cannot be combined with batches, because a batch would have the records of only one key;"
+                        + " remove one of the two");
+        return build(sizeMax, handler);
+    }
+
+    private Listener build(int sizeMax, BatchHandler<T> handler) {
+        require(
+                !isOrderedByKey || !isTransactional,
+                "orderedByKey cannot be combined with transactional, because a member without it would repeat committed"
+                        + " sends; remove one of the two");
         // The copy of an aborted transaction would be handled as well as its original.
         require(
                 delaysMs.isEmpty() || !isTransactional || consumer.isolationLevel() == IsolationLevel.READ_COMMITTED,
@@ -191,6 +210,7 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
                 sizeMax,
                 consumer.toBuilder().maxPollInterval(pollInterval).build(),
                 delaysMs,
+                isOrderedByKey,
                 0);
         final Handling<T> handling =
                 new Handling<>(topic.codec(), handler, new ErrorRules(List.copyOf(rules)), new AtomicBoolean());

@@ -14,7 +14,11 @@ import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.text.LogText;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,6 +32,11 @@ import org.slf4j.LoggerFactory;
  * status and metrics.
  */
 final class ListenerReport {
+    /** Chooses the one record that the status shows for a partition. */
+    static final Comparator<ListenerStatus.Failure> OLDEST_STUCK_FIRST = Comparator.comparing(
+                    (ListenerStatus.Failure failure) -> !failure.isStuck())
+            .thenComparingLong(ListenerStatus.Failure::offset);
+
     private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
 
     /** A consumer throws a lasting failure again within this time. */
@@ -54,6 +63,7 @@ final class ListenerReport {
     private final Counter deadLetters = new Counter();
     private final Counter delayed = new Counter();
     private final Counter lost = new Counter();
+    private final Counter reread = new Counter();
     private final Counter failures = new Counter();
     private volatile long usedBytes;
     private volatile boolean isMember;
@@ -108,7 +118,7 @@ final class ListenerReport {
             warn("the listener cannot finish a record, and keeps trying", details, retry.error(), nowNs);
         } else if (isStuck) {
             final String advice = "; fix the handler, or give the listener a topic for dead letters";
-            warn("a partition is stuck at a record that keeps failing", details + advice, retry.error(), nowNs);
+            warn(waiter() + " is stuck at a record that keeps failing", details + advice, retry.error(), nowNs);
         } else {
             warn("a record has failed", details, retry.error(), nowNs);
         }
@@ -140,7 +150,37 @@ final class ListenerReport {
 
     void onOverdue(ListenerStatus.Failure failure, long nowNs) {
         final String details = ", partition=" + failure.partition() + ", offset=" + failure.offset();
-        warn("a partition is stuck in an attempt", details, failure.error(), nowNs);
+        warn(waiter() + " is stuck in an attempt", details, failure.error(), nowNs);
+    }
+
+    /** Names what waits for a record. */
+    private String waiter() {
+        return settings.isOrderedByKey() ? "a key" : "a partition";
+    }
+
+    /** Returns the error for the status. */
+    Throwable onTooManyKeys(TopicPartition name, int failing) {
+        final String what = "a whole partition waits, because too many of its keys are failing";
+        final String details = position(name) + ", keys=" + failing
+                + "; it continues when the handler succeeds or a record becomes a dead letter";
+        // Never omitted, because those keys have used up the lines.
+        LOG.warn("{}: {}{}", what, settings.describe(), details);
+        return new IllegalStateException(what + ": " + settings.describe() + details);
+    }
+
+    void onReread() {
+        reread.add(1);
+    }
+
+    /** Never omitted, because the line is the only trace of the range. */
+    void onDeleted(TopicPartition name, long from, long to) {
+        LOG.warn(
+                "records were deleted before a key could handle them, and it continues with the retained ones: {}{},"
+                        + " deletedFrom={}, deletedTo={}",
+                settings.describe(),
+                position(name),
+                from,
+                to);
     }
 
     private String record(ConsumedRecord record, Retry retry) {
@@ -272,16 +312,29 @@ final class ListenerReport {
     }
 
     ListenerStatus status(
-            List<Backlog> assigned, List<ListenerStatus.Failure> overdue, @Nullable Throwable retryDenial, long nowNs) {
-        final List<ListenerStatus.Failure> current = new ArrayList<>(overdue);
+            List<Backlog> assigned,
+            Map<Backlog, ListenerStatus.Failure> overdue,
+            @Nullable Throwable retryDenial,
+            long nowNs) {
+        final List<ListenerStatus.Failure> current = new ArrayList<>();
+        final Map<Backlog, ListenerStatus.Failure> hung = new HashMap<>(overdue);
         for (Backlog backlog : assigned) {
-            final Retry retry = backlog.retry();
-            final Turn turn = backlog.turn();
-            if (retry != null && (turn == null || !turn.isOverdue(nowNs))) {
-                current.add(backlog.asFailure(retry, nowNs));
+            final int partition = backlog.holdsCopies() ? -1 : backlog.name().partition();
+            final ListenerStatus.Failure oldest = Stream.of(
+                            hung.remove(backlog), backlog.ordering().failure(nowNs))
+                    .filter(Objects::nonNull)
+                    .min(OLDEST_STUCK_FIRST)
+                    .orElse(null);
+            final Throwable keysFailure = backlog.ordering().keysFailure();
+            if (oldest != null) {
+                current.add(oldest);
             }
-            addFailure(current, backlog.holdsCopies() ? -1 : backlog.name().partition(), backlog.readFailure());
+            if (oldest != null && keysFailure != null) {
+                current.add(new ListenerStatus.Failure(partition, -1, 0, keysFailure, oldest.isStuck()));
+            }
+            addFailure(current, partition, backlog.readFailure());
         }
+        current.addAll(hung.values());
         final boolean isOver = hasEnded;
         final Seen seen = isOver ? null : currentPollFailure(nowNs);
         if (seen != null) {
@@ -317,13 +370,25 @@ final class ListenerReport {
         }
     }
 
-    void addMetrics(SnapshotBuilder snapshot, ListenerStatus status, long waiting) {
+    void addMetrics(SnapshotBuilder snapshot, ListenerStatus status, List<Backlog> assigned, long waiting) {
         final Object[] labels = {settings.group(), settings.topic()};
         snapshot.add(MetricName.LISTENER_RECORDS_HANDLED, status.handled(), labels);
         snapshot.add(MetricName.LISTENER_DEAD_LETTERS, status.deadLetters(), labels);
         snapshot.add(MetricName.LISTENER_RECORDS_DELAYED, delayed.get(), labels);
         snapshot.add(MetricName.LISTENER_RECORDS_WAITING, waiting, labels);
         snapshot.add(MetricName.LISTENER_RECORDS_LOST, lost.get(), labels);
+        if (settings.isOrderedByKey()) {
+            final List<Ordering> all = assigned.stream().map(Backlog::ordering).toList();
+            snapshot.add(MetricName.LISTENER_RECORDS_REREAD, reread.get(), labels);
+            snapshot.add(
+                    MetricName.LISTENER_KEYS_OPEN,
+                    all.stream().mapToLong(Ordering::openKeys).sum(),
+                    labels);
+            snapshot.add(
+                    MetricName.LISTENER_KEYS_FAILING,
+                    all.stream().mapToLong(Ordering::failingKeys).sum(),
+                    labels);
+        }
         snapshot.add(MetricName.LISTENER_FAILURES, failures.get(), labels);
         snapshot.add(MetricName.LISTENER_BUFFER_USED_BYTES, usedBytes, labels);
         snapshot.max(MetricName.LISTENER_STUCK, status.isHealthy() ? 0 : 1, labels);

@@ -26,6 +26,7 @@ record ListenerSettings(
         int batchSize,
         ConsumerConfig consumer,
         List<Long> delaysMs,
+        boolean isOrderedByKey,
         int stage) {
     /** The records of a retry topic come from any partition, so they form no batch. */
     ListenerSettings forPartition(TopicPartition name) {
@@ -46,7 +47,13 @@ record ListenerSettings(
                 1,
                 consumer,
                 delaysMs,
+                isOrderedByKey,
                 name.partition() + 1);
+    }
+
+    /** Returns whether these are the settings for a partition of the retry topic. */
+    boolean holdsCopies() {
+        return stage > 0;
     }
 
     boolean hasDelays() {

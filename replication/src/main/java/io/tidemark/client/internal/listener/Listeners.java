@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.agrona.concurrent.NanoClock;
+import org.jspecify.annotations.Nullable;
 
 /** The open listeners of a client, which share as much memory as its consumers may prefetch. Thread-safe. */
 public final class Listeners {
@@ -26,8 +27,8 @@ public final class Listeners {
     private final ClientAgent agent;
     private final long limitBytes;
     private final List<ClientListener> open = new CopyOnWriteArrayList<>();
-    private final Isolation isolation = new Isolation(
-            nowNs -> open.stream().anyMatch(listener -> listener.backlogs().isWorking(nowNs)));
+    private final Isolation isolation =
+            new Isolation(nowNs -> open.stream().anyMatch(listener -> listener.isWorking(nowNs)));
     private boolean isClosed;
 
     public Listeners(Client client, ClientAgent agent, long limitBytes) {
@@ -75,12 +76,10 @@ public final class Listeners {
         return agent.started().join().clocks();
     }
 
-    /** Returns a partition's leader epoch in the client's metadata, or -1. */
-    int leaderEpoch(TopicPartition name) {
-        final TopicDescription topic = agent.view().topic(name.topic());
-        return topic == null || name.partition() >= topic.partitions().size()
-                ? -1
-                : topic.partitions().get(name.partition()).leaderEpoch();
+    /** Returns a topic as the client's metadata has it, or null. */
+    @Nullable
+    TopicDescription topic(String name) {
+        return agent.view().topic(name);
     }
 
     /** Asks the leader for the epoch of the record before an offset. Returns -1 if it has none or does not reply. */

@@ -3,6 +3,7 @@ package io.tidemark.client.internal.listener;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.OffsetAndMetadata;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The offsets that a listener commits. Each has a leader epoch, by which the next owner detects lost records.
@@ -25,8 +26,8 @@ final class Positions {
      * Returns the position of the first record after {@code passed}. If markers or compaction lie between, the earlier
      * epoch may have ended there, and the leader would report a loss. So the position then has the record's own epoch.
      */
-    static OffsetAndMetadata at(ConsumedRecord record, OffsetAndMetadata passed) {
-        return passed.offset() == record.offset()
+    static OffsetAndMetadata at(ConsumedRecord record, @Nullable OffsetAndMetadata passed) {
+        return passed != null && passed.offset() == record.offset()
                 ? passed
                 : new OffsetAndMetadata(record.offset(), record.leaderEpoch(), "");
     }

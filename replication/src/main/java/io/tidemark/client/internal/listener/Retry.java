@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The failures of the first record of a backlog, and what follows from them. Reads no clock.
+ * The failures of the first record of a queue, and what follows from them. Reads no clock.
  *
  * @param attempts the failures that the record has caused
  * @param outages the failures since then that it has not caused, such as a send to a partition without a leader

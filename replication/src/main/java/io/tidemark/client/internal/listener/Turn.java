@@ -20,10 +20,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One worker's run over the first records of a backlog. It ends at the first failure that it cannot move to the retry
+ * One worker's run over the first records of a queue. It ends at the first failure that it cannot move to the retry
  * topic, or when the dispatcher stops it. The worker writes the outcome, and the dispatcher reads it once the turn
  * {@link #hasEnded}. Reporting the end needs no memory.
  */
@@ -44,9 +45,10 @@ final class Turn implements Runnable {
             Outputs outputs,
             DeadLetterTopic deadLetters,
             RetryTopic retries,
+            NanoClock clock,
             Runnable signal) {
         Context forPartition(TopicPartition name) {
-            return new Context(settings.forPartition(name), handling, outputs, deadLetters, retries, signal);
+            return new Context(settings.forPartition(name), handling, outputs, deadLetters, retries, clock, signal);
         }
     }
 
@@ -130,7 +132,6 @@ final class Turn implements Runnable {
             sendFailure = e;
         } finally {
             leave();
-            context.signal.run();
         }
     }
 
@@ -333,6 +334,10 @@ final class Turn implements Runnable {
 
     CrashSearch.@Nullable Mark mark() {
         return mark;
+    }
+
+    boolean isRetry() {
+        return retry != null;
     }
 
     boolean isStep() {

@@ -76,7 +76,7 @@ public final class WaitingRecords {
                 // An offset that was reset is no proof that the records below it are finished.
                 final long end = Math.min(
                         at.offset(),
-                        Objects.requireNonNull(owned.get(partition)).finishedBelow());
+                        Objects.requireNonNull(owned.get(partition)).ordering().finishedBelow());
                 if (end > starts.getOrDefault(partition, 0L) && isInLog(partition, at)) {
                     admin.deleteRecords(partition.topic(), partition.partition(), end);
                 }

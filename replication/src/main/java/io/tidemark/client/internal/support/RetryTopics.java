@@ -3,6 +3,7 @@ package io.tidemark.client.internal.support;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.client.IncrementalRebalanceListener;
+import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.RecordsLostException;
 import java.util.UUID;
 
@@ -23,6 +24,12 @@ public final class RetryTopics {
 
         /** Delivered records were lost, and the consumer has moved to the first lost offset. Called during a poll. */
         void onRecordsLost(RecordsLostException lost);
+
+        /** Returns true if the listener has moved the consumer, and the reset policy must not. Called during a poll. */
+        boolean onOutOfRange(OffsetOutOfRangeException failure);
+
+        /** Returns whether the listener may drop delivered records, and continue to read before it fetches them again. */
+        boolean forgetsRecords();
     }
 
     private RetryTopics() {}

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class DelaysTest {
     private static final ConsumerConfig CONFIG = ConsumerConfig.builder().build();
     private static final ListenerSettings SETTINGS =
-            new ListenerSettings("in", "g", 1, 1, 0, null, false, null, 0, 0, 1, CONFIG, List.of(1L, 2L), 0);
+            new ListenerSettings("in", "g", 1, 1, 0, null, false, null, 0, 0, 1, CONFIG, List.of(1L, 2L), false, 0);
 
     @Test
     void shouldKeepTheErrorOfTheHandlerWhenTheCopyFails() {
@@ -36,7 +36,7 @@ class DelaysTest {
     void shouldGiveNewRecordsAsMuchTimeAsASlowRetryHasTaken() {
         StringBuilder calls = new StringBuilder();
         long[] nowNs = {0};
-        Backlogs backlogs = backlogs(messages -> {
+        Scheduler scheduler = scheduler(messages -> {
             ConsumedRecord record = messages.get(0).record();
             boolean isNew = record.topic().equals("in");
             calls.append(isNew ? "." : record.partition());
@@ -44,21 +44,20 @@ class DelaysTest {
         });
 
         do {
-            backlogs.startTurns(nowNs[0]);
-            backlogs.endTurns(nowNs[0]);
-        } while (backlogs.needsStep(nowNs[0]));
+            scheduler.startTurns(nowNs[0]);
+            scheduler.endTurns(nowNs[0]);
+        } while (scheduler.needsStep(nowNs[0]));
 
         assertEquals(".01...01..01010101", calls.toString());
     }
 
     /** Each partition has six records that are due. A turn runs one of them in its caller. */
-    private static Backlogs backlogs(BatchHandler<String> handler) {
+    private static Scheduler scheduler(BatchHandler<String> handler) {
         RetryTopic retries = new RetryTopic(null, new ClientAgent.Clocks(() -> 0, () -> 2), SETTINGS, null);
         Handling<String> handling = new Handling<>(ValueCodec.utf8(), handler, null, new AtomicBoolean());
-        Turn.Context context = new Turn.Context(SETTINGS, handling, null, null, retries, () -> {});
+        Turn.Context context = new Turn.Context(SETTINGS, handling, null, null, retries, () -> 0, () -> {});
         ListenerReport report = new ListenerReport(SETTINGS, 0);
-        Backlogs backlogs =
-                new Backlogs(context, Runnable::run, report, null, new Isolation(nowNs -> false), name -> 0);
+        Backlogs backlogs = new Backlogs(context, report, topic -> null);
         Consumer idle = (Consumer) Proxy.newProxyInstance(
                 Consumer.class.getClassLoader(),
                 new Class<?>[] {Consumer.class},
@@ -70,9 +69,9 @@ class DelaysTest {
         for (TopicPartition name : names) {
             for (int offset = 0; offset < 6; offset++) {
                 RecordPosition position = new RecordPosition(name.topic(), name.partition(), offset);
-                backlogs.get(name).add(new ConsumedRecord(position, 0, 0, null, null, List.of()), idle);
+                backlogs.get(name).add(FakeLog.viewOf(new ConsumedRecord(position, 0, 0, null, null, List.of())));
             }
         }
-        return backlogs;
+        return new Scheduler(backlogs, context, Runnable::run, null, new Isolation(nowNs -> false));
     }
 }

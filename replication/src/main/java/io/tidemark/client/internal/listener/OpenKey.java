@@ -1,0 +1,63 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.OffsetAndMetadata;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A key with unfinished records below the {@link Cursor}. The first of them are in its queue, and the others only in
+ * the log. {@link OpenKeys} and {@link Scans} keep their state of the key here. Dispatcher's thread only.
+ */
+final class OpenKey {
+    final int hash;
+    final RecordQueue queue;
+
+    /** The key's records from here to the cursor are not in memory. Null if all are. */
+    @Nullable
+    OffsetAndMetadata missingFrom;
+
+    /** Whether the current scan has shown the key every record since {@link #missingFrom}. */
+    boolean isScanning;
+
+    /** The number of the last scan that began for this key. */
+    long lastScan;
+
+    /** Whether the key is listed for a turn. It then has records and no turn. */
+    boolean isListed;
+
+    /** Its place in that list: when its backoff ends, or else the offset of its first record. */
+    long rank;
+
+    // As last counted by OpenKeys.
+    long bytes;
+    long idleBytes;
+    boolean isRunning;
+    boolean isFailing;
+    boolean isMissing;
+
+    OpenKey(int hash, RecordQueue queue) {
+        this.hash = hash;
+        this.queue = queue;
+    }
+
+    /** Notes that the records from a position on must be read again. */
+    void missFrom(OffsetAndMetadata position) {
+        if (missingFrom == null || position.offset() < missingFrom.offset()) {
+            missingFrom = position;
+        }
+        isScanning = false;
+    }
+
+    /** Returns a position below which every record of the key is finished, or null if all are. */
+    @Nullable
+    OffsetAndMetadata firstUnfinished() {
+        final OffsetAndMetadata queued = queue.firstUnfinished();
+        // The queue can be ahead only while its turn has records that the log has lost.
+        return queued == null || (missingFrom != null && missingFrom.offset() < queued.offset()) ? missingFrom : queued;
+    }
+
+    /** Returns whether the key waits for its backoff, or for a turn that has lasted this long. */
+    boolean isStalled(long turnNs, long nowNs) {
+        final Turn turn = queue.turn();
+        return turn == null ? queue.backoffNs(nowNs) > 0 : nowNs - turn.startNs() >= turnNs;
+    }
+}

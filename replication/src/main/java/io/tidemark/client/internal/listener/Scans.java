@@ -1,0 +1,257 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.Consumer;
+import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.OffsetOutOfRangeException;
+import io.tidemark.client.OffsetReset;
+import io.tidemark.client.RecordView;
+import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.log.TopicPartition;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the records that open keys have forgotten, or that a former owner of the partition has left unfinished. A
+ * <em>scan</em> moves the consumer back for one key, refills each key whose missing records it meets, and returns to
+ * the new records. Those then get as much time as the scan has taken. Dispatcher's thread only.
+ */
+final class Scans {
+    /** A scan for a key with few records ends after reading this much, so that new records do not wait long. */
+    private static final long BYTES_MAX = 8 << 20;
+
+    /** What a record counts as besides its key and value. */
+    private static final int RECORD_BYTES = 100;
+
+    /** A scan that gets nothing for this long ends. Only the read of new records reveals that the log is shorter. */
+    private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(5);
+
+    /** The least time between scans, because each seek abandons a request that may wait at the leader. */
+    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    private static final Comparator<OpenKey> IN_ROTATION = Comparator.<OpenKey>comparingLong(key -> key.lastScan)
+            .thenComparingLong(key -> Objects.requireNonNull(key.missingFrom).offset());
+
+    private final TopicPartition name;
+    private final Turn.Context context;
+    private final ListenerReport report;
+    private final OpenKeys keys;
+    private final Cursor cursor;
+    private @Nullable Consumer consumer;
+    private long count;
+    private long nextScanNs;
+
+    /** Whether a scan has found the log changed, and the read of new records has yet to tell from which offset on. */
+    private boolean expectsLoss;
+
+    /** The key for which the scan began. Null if there is no scan. */
+    private @Nullable OpenKey first;
+
+    // The scan has seen every record from its start up to this position.
+    private long offset;
+    private int epoch;
+
+    private long startNs;
+    private long movedNs;
+    private long lastOffset;
+    private long readBytes;
+    private long refillBytes;
+
+    Scans(TopicPartition name, Turn.Context context, ListenerReport report, OpenKeys keys, Cursor cursor) {
+        this.name = name;
+        this.context = context;
+        this.report = report;
+        this.keys = keys;
+        this.cursor = cursor;
+    }
+
+    void onAssigned(Consumer owner) {
+        consumer = owner;
+        cancel(context.clock().nanoTime());
+    }
+
+    private Consumer consumer() {
+        return Objects.requireNonNull(consumer);
+    }
+
+    boolean isActive() {
+        return first != null;
+    }
+
+    /** Returns whether the consumer must read, however many records wait. */
+    boolean needsRead() {
+        return first != null || expectsLoss;
+    }
+
+    void onNewRecord() {
+        expectsLoss = false;
+    }
+
+    /** Ends the scan without a seek, because the consumer has already been moved. */
+    void cancel(long nowNs) {
+        keys.missing().forEach(key -> key.isScanning = false);
+        first = null;
+        expectsLoss = false;
+        nextScanNs = nowNs;
+    }
+
+    /** Returns how long the next call of {@link #tick} can wait. */
+    long waitNs(long nowNs) {
+        if (first != null) {
+            return PAUSE_NS;
+        }
+        final long leftNs = Deadlines.left(nowNs, nextScanNs);
+        return leftNs > 0 && !keys.missing().isEmpty() ? leftNs : Deadlines.FOREVER_NS;
+    }
+
+    /** Begins or ends a scan. While enough new records wait, a scan takes no time from them. */
+    void tick(boolean hasEnoughWaiting, long nowNs) {
+        if (first != null) {
+            follow(nowNs);
+        } else if (!keys.missing().isEmpty()
+                && (Deadlines.passed(nowNs, nextScanNs) || (hasEnoughWaiting && !expectsLoss))) {
+            keys.missing().stream()
+                    .filter(key -> key.queue.isEmpty() && wantsRecord(key, nowNs))
+                    .min(IN_ROTATION)
+                    .ifPresent(key -> begin(key, nowNs));
+        }
+    }
+
+    /** A key that hangs or backs off wants nothing, so a takeover does not read all that is behind it. */
+    private boolean wantsRecord(OpenKey key, long nowNs) {
+        final RecordQueue queue = key.queue;
+        if (!keys.hasRoom() || queue.hasLostRecords() || key.isStalled(OpenKeys.PATIENCE_NS, nowNs)) {
+            return false;
+        }
+        if (queue.retry() != null) {
+            return queue.isEmpty() && queue.turn() == null;
+        }
+        return queue.isEmpty() || queue.idleBytes() < refillBytes;
+    }
+
+    private void begin(OpenKey key, long nowNs) {
+        final OffsetAndMetadata start = Objects.requireNonNull(key.missingFrom);
+        first = key;
+        key.lastScan = ++count;
+        expectsLoss = false;
+        offset = start.offset();
+        epoch = start.leaderEpoch();
+        lastOffset = offset;
+        startNs = nowNs;
+        movedNs = nowNs;
+        readBytes = 0;
+        refillBytes = keys.idleBytesMax() / 2 / keys.missing().size();
+        for (OpenKey other : keys.missing()) {
+            other.isScanning = Objects.requireNonNull(other.missingFrom).offset() >= offset;
+        }
+        if (offset < cursor.offset()) {
+            consumer().seek(name, start);
+        } else {
+            end(nowNs);
+        }
+    }
+
+    /** Takes a record of the scan. Returns the memory that it needs. */
+    long add(RecordView record) {
+        final long nowNs = context.clock().nanoTime();
+        if (record.offset() >= cursor.offset()) {
+            offset = record.offset();
+            end(nowNs);
+            return 0;
+        }
+        if (record.leaderEpoch() > cursor.epoch() && cursor.epoch() >= 0) {
+            // It has replaced a lost record, and earlier ones of its key may have done the same.
+            abort(nowNs);
+            return 0;
+        }
+        final long bytes = refill(record, nowNs);
+        offset = record.offset() + 1;
+        epoch = record.leaderEpoch();
+        readBytes += RECORD_BYTES + record.keyLength() + record.valueLength();
+        report.onReread();
+        if (isOver(nowNs)) {
+            end(nowNs);
+        }
+        return bytes;
+    }
+
+    private long refill(RecordView record, long nowNs) {
+        final OpenKey key = keys.get(Progress.hashOf(record.key(), record.offset()));
+        if (key == null
+                || !key.isScanning
+                || record.offset() < Objects.requireNonNull(key.missingFrom).offset()) {
+            return 0;
+        }
+        key.isScanning = wantsRecord(key, nowNs);
+        final long bytes = key.isScanning ? key.queue.add(record.toRecord()) : 0;
+        key.missingFrom = new OffsetAndMetadata(record.offset() + (key.isScanning ? 1 : 0), record.leaderEpoch(), "");
+        keys.update(key, nowNs);
+        return bytes;
+    }
+
+    private boolean isOver(long nowNs) {
+        final OpenKey key = Objects.requireNonNull(first);
+        return offset >= cursor.offset() || readBytes >= BYTES_MAX || !key.isScanning || !wantsRecord(key, nowNs);
+    }
+
+    /** Markers, aborted records and compaction can take the consumer to the cursor without a record. */
+    private void follow(long nowNs) {
+        if (offset == lastOffset && nowNs - movedNs >= PAUSE_NS) {
+            final OffsetAndMetadata position =
+                    consumer().groupPositions().offsets().get(name);
+            if (position != null && position.offset() > offset) {
+                offset = position.offset();
+                epoch = position.leaderEpoch();
+            }
+        }
+        movedNs = offset == lastOffset ? movedNs : nowNs;
+        lastOffset = offset;
+        if (isOver(nowNs) || nowNs - movedNs >= SILENCE_NS) {
+            end(nowNs);
+        }
+    }
+
+    /** See {@link Ordering#onOutOfRange}. */
+    boolean onOutOfRange(OffsetOutOfRangeException failure, long nowNs) {
+        if (first == null) {
+            return false;
+        }
+        if (offset >= failure.logStartOffset()) {
+            // The log has become shorter, or belongs to a new topic.
+            abort(nowNs);
+            return true;
+        }
+        if (context.settings().consumer().autoOffsetReset() == OffsetReset.LATEST) {
+            // A reset to the end would also skip the retained records of every key in the scan.
+            report.onDeleted(name, offset, failure.logStartOffset());
+            consumer().seek(name, failure.logStartOffset());
+            return true;
+        }
+        return false;
+    }
+
+    private void abort(long nowNs) {
+        end(nowNs);
+        expectsLoss = true;
+        nextScanNs = nowNs + SILENCE_NS;
+    }
+
+    private void end(long nowNs) {
+        for (OpenKey key : List.copyOf(keys.missing())) {
+            if (key.isScanning && offset >= cursor.offset()) {
+                key.missingFrom = null;
+            } else if (key.isScanning
+                    && offset > Objects.requireNonNull(key.missingFrom).offset()) {
+                key.missingFrom = new OffsetAndMetadata(offset, epoch, "");
+            }
+            key.isScanning = false;
+            keys.update(key, nowNs);
+        }
+        first = null;
+        nextScanNs = nowNs + Math.max(PAUSE_NS, nowNs - startNs);
+        // With the epoch, the leader tells the consumer if the log has lost records below this position.
+        consumer().seek(name, cursor.end());
+    }
+}
