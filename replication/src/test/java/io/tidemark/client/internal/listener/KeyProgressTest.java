@@ -11,7 +11,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class ProgressTest {
+class KeyProgressTest {
     private static final UUID TOPIC = new UUID(1, 2);
     private static final Progress SAMPLE = new Progress(
             new OffsetAndMetadata(1000, 7, ""),
