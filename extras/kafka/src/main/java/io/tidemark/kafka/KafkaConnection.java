@@ -161,6 +161,9 @@ final class KafkaConnection implements ConnectionHandler, ConnectionState, Conne
                 }
             } else {
                 waiting = ByteBuffer.allocate(request.remaining()).put(request).flip();
+                if (!calls.isEmpty()) {
+                    calls.getLast().onRequestBehind();
+                }
             }
             frame.nextPartBytes(large == null || waiting != null ? 0 : large.nextPartBytes());
             applyBackPressure();

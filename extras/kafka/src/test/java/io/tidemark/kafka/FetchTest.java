@@ -171,6 +171,42 @@ class FetchTest {
     }
 
     @Test
+    void aConsumerClosesWithoutWaitingForItsFetch() {
+        create(1);
+        socket.send(fetch(topic, 0).setMaxWaitMs(Integer.MAX_VALUE), 12);
+        socket.send(new FetchRequestData().setSessionEpoch(-1).setMinBytes(1).setMaxWaitMs(Integer.MAX_VALUE), 12);
+
+        assertEquals(List.of(), nextValues());
+        assertEquals(List.of(), socket.receive(FetchResponseData.class).responses());
+    }
+
+    @Test
+    void twoConsumersOnOneConnectionEndOnlyEightWaitsInARow() {
+        create(1);
+        for (int offset = 0; offset < 2; offset++) {
+            FetchRequestData waiting = fetch(topic, offset).setMaxWaitMs(Integer.MAX_VALUE);
+            socket.send(waiting, 12);
+            for (int ended = 0; ended < 8; ended++) {
+                socket.send(waiting, 12);
+                assertEquals(List.of(), nextValues());
+            }
+            socket.send(waiting, 12);
+            append(batch("a"));
+            assertEquals(List.of("a"), nextValues());
+            assertEquals(List.of("a"), nextValues());
+
+            // A whole wait with no request behind it allows eight more.
+            assertEquals(List.of(), allValues(fetch(topic, offset + 1).setMaxWaitMs(200)));
+        }
+    }
+
+    private List<String> nextValues() {
+        return partitions(socket.receive(FetchResponseData.class)).stream()
+                .flatMap(partition -> values(partition).stream())
+                .toList();
+    }
+
+    @Test
     void onlyTheFirstBatchMayExceedALimit() {
         create(2);
         append(batch("a"), batch("b"));
@@ -186,9 +222,8 @@ class FetchTest {
     }
 
     private List<String> allValues(FetchRequestData request) {
-        return partitions(socket.call(request, 12, FetchResponseData.class)).stream()
-                .flatMap(partition -> values(partition).stream())
-                .toList();
+        socket.send(request, 12);
+        return nextValues();
     }
 
     @Test

@@ -26,6 +26,7 @@ public final class KafkaCall {
     private final List<SliceRecords> records = new ArrayList<>();
     private long heapBytes;
     private @Nullable EncodedReply reply;
+    private @Nullable Runnable whenRequestBehind;
     private boolean isComplete;
 
     public KafkaCall(ConnectionState connection, Api api, RequestHeaderData header, long heapBytes) {
@@ -79,6 +80,18 @@ public final class KafkaCall {
         complete(EncodedReply.of(header.correlationId(), api.hasTaggedReplyHeader(version()), response, version()));
     }
 
+    /** Sets what to do if the connection's next request arrives before this call is complete. */
+    public void whenRequestBehind(Runnable action) {
+        whenRequestBehind = action;
+    }
+
+    /** Notes that the connection's next request has arrived, and waits for this call. */
+    public void onRequestBehind() {
+        if (whenRequestBehind != null) {
+            whenRequestBehind.run();
+        }
+    }
+
     /** Completes a request that has no reply. */
     public void noReply() {
         complete(null);
@@ -90,6 +103,7 @@ public final class KafkaCall {
         }
         isComplete = true;
         reply = encoded;
+        whenRequestBehind = null;
         // The reply replaces the decoded request and the handler's state.
         retain((encoded == null ? 0 : encoded.heapBytes()) + (long) records.size() * RECORDS_BYTES - heapBytes);
     }

@@ -29,6 +29,7 @@ final class FetchState implements ClientSession.State {
 
     private static final int LOADS_MAX = 256;
     private static final int WATCH_MS = 10_000;
+    private static final int EARLY_ENDS_MAX = 8;
 
     /** A partition's state at the time of a read. */
     record Offsets(int leaderEpoch, long logStart, long highWatermark, long lastStable, boolean readsCommitted) {
@@ -46,6 +47,7 @@ final class FetchState implements ClientSession.State {
     private final FetchSession fetchSession = new FetchSession();
     private @Nullable PendingFetch current;
     private @Nullable PartitionId firstSkipped;
+    private int earlyEnds;
     private boolean wasDeferred;
     private boolean sentOnlyEmptyBatches;
 
@@ -80,6 +82,23 @@ final class FetchState implements ClientSession.State {
     boolean defers(boolean isMemoryFull) {
         wasDeferred = isMemoryFull && !wasDeferred;
         return wasDeferred;
+    }
+
+    /**
+     * Returns whether a Fetch may stop waiting for the sake of the request behind it. Without a limit, two idle consumers
+     * on one connection would end each other's waits, thousands of times a second.
+     */
+    boolean tryEndEarly() {
+        if (earlyEnds == EARLY_ENDS_MAX) {
+            return false;
+        }
+        earlyEnds++;
+        return true;
+    }
+
+    /** Notes that a Fetch has waited for its whole time with no request behind it, so the client does not spin. */
+    void onWaitedAlone() {
+        earlyEnds = 0;
     }
 
     void onStarted(PendingFetch fetch) {

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A log can end with batches that have no record, after a compaction or a restore. Most clients move past them, but
  * KafkaJS fetches the same offset again at once, thousands of times a second. So after a reply that had nothing else,
  * such batches no longer end the wait.
+ *
+ * <p>The connection's next request ends the wait too, within the limit of {@link FetchState#tryEndEarly}. Otherwise the
+ * last request of a Java consumer that closes would wait for up to {@code fetch.max.wait.ms}.
  */
 final class PendingFetch {
     /** The default of Kafka's broker setting fetch.max.bytes. */
@@ -62,6 +65,7 @@ final class PendingFetch {
     private Timers.@Nullable Timer poll;
     private Timers.@Nullable Timer loadDeadline;
     private boolean isLoadOverdue;
+    private boolean hasRequestBehind;
     private @Nullable PartitionId firstSkipped;
     /** The reads allowed in flight. It grows while they return little, so that few records are read in vain. */
     private int window;
@@ -93,10 +97,8 @@ final class PendingFetch {
         state.onStarted(this);
         isDue = maxWaitMs <= 0 || minBytes <= 0;
         if (!isDue) {
-            deadline = call.session().schedule(Math.min(maxWaitMs, ConsumeService.WAIT_MAX_MS), () -> {
-                isDue = true;
-                advance();
-            });
+            deadline = call.session().schedule(Math.min(maxWaitMs, ConsumeService.WAIT_MAX_MS), this::onDeadline);
+            call.whenRequestBehind(this::onRequestBehind);
         }
         List<FetchedPartition> order = new ArrayList<>(partitions.values());
         Collections.rotate(order, -Math.max(0, order.indexOf(partitions.get(state.firstSkipped()))));
@@ -114,6 +116,22 @@ final class PendingFetch {
         prepaidReads = unread.size();
         call.retain((long) prepaidReads * ClientSession.CALLBACK_BYTES);
         advance();
+    }
+
+    private void onDeadline() {
+        if (!hasRequestBehind) {
+            state.onWaitedAlone();
+        }
+        isDue = true;
+        advance();
+    }
+
+    private void onRequestBehind() {
+        hasRequestBehind = true;
+        if (!isDue && state.tryEndEarly()) {
+            isDue = true;
+            advance();
+        }
     }
 
     /** {@code woken} is given if the session had left the partition out of this Fetch. */
