@@ -80,7 +80,11 @@ final class AgentThread implements RunningAgent {
         try {
             if (hasMemory.getAsBoolean()) {
                 runner.step();
-                idleStrategy.idle(agent.doWork());
+                int workCount = agent.doWork();
+                // The work may have used up the wake-up of a stop.
+                if (!isStopped) {
+                    idleStrategy.idle(workCount);
+                }
             } else {
                 Runner.pause();
             }
@@ -126,10 +130,14 @@ final class AgentThread implements RunningAgent {
         return !thread.isAlive();
     }
 
-    /** Stops the agent and joins its thread, interrupting it once after the timeout. */
+    /** Wakes and stops the agent, and joins its thread, interrupting it once after the timeout. */
     @Override
     public void stop(Duration timeout) {
         isStopped = true;
+        LockSupport.unpark(thread);
+        if (idleStrategy instanceof ParkIdle parking) {
+            parking.wakeUp();
+        }
         Uninterruptibly.join(thread, timeout);
         if (thread.isAlive()) {
             thread.interrupt();

@@ -198,11 +198,13 @@ final class BrokerLifecycle {
         conductorThread = startAgent(
                 threadName("conductor"),
                 conductor,
-                new ParkIdle(count -> {
-                    if (count <= 0) {
-                        conductor.park();
-                    }
-                }),
+                new ParkIdle(
+                        count -> {
+                            if (count <= 0) {
+                                conductor.park();
+                            }
+                        },
+                        conductor::wakeUp),
                 errorsOf("the conductor", conductor::fail));
     }
 

@@ -185,6 +185,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         catchUp.tick(image(), state.lease().incarnation(), current.nowNs());
     }
 
+    /** Ends the current or the next {@link #park}. Thread-safe. */
+    public void wakeUp() {
+        queue.wakeAgent();
+    }
+
     /** Blocks until there is work. Called by the idle strategy. */
     public void park() {
         plane().park();

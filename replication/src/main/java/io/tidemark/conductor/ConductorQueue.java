@@ -33,6 +33,11 @@ public final class ConductorQueue implements Executor {
         wakeUp = task;
     }
 
+    /** Wakes the agent without a command. */
+    void wakeAgent() {
+        wakeUp.run();
+    }
+
     /**
      * Enqueues a command and wakes the agent. Does nothing after {@link #close}.
      *

@@ -2,16 +2,23 @@ package io.tidemark.broker;
 
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.broker.internal.FlushAgent;
 import io.tidemark.conductor.FirstFailure;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.LockSupport;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.YieldingIdleStrategy;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** every failure of an agent thread is reported, and the agent is closed. */
 class AgentThreadTest {
@@ -59,6 +66,38 @@ class AgentThreadTest {
         assertTrue(thread.hasEnded());
         assertEquals(List.of("injected", "closed"), events);
         assertEquals("the agent has failed: java.lang.OutOfMemoryError: injected", failure.text());
+    }
+
+    // Neither wait has a timeout, so without a wake-up only the interrupt after the stop's timeout would end it.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldWakeAnIdleAgentToStopIt(boolean hasOwnWakeUp) throws InterruptedException {
+        thread.stop(DEADLINE);
+        CountDownLatch idling = new CountDownLatch(1);
+        Semaphore selector = new Semaphore(0);
+        AtomicBoolean wasInterrupted = new AtomicBoolean();
+        ParkIdle idle = new ParkIdle(
+                count -> {
+                    idling.countDown();
+                    if (hasOwnWakeUp) {
+                        selector.acquireUninterruptibly();
+                    } else {
+                        LockSupport.park();
+                    }
+                    wasInterrupted.set(Thread.currentThread().isInterrupted());
+                },
+                selector::release);
+        AgentThread parked = AgentThread.start(
+                "idle",
+                new FlushAgent("idle", () -> 0),
+                idle,
+                () -> true,
+                new AgentErrors(failure, "the agent has failed", (reason, thrown) -> {}));
+        assertTrue(idling.await(DEADLINE.toSeconds(), TimeUnit.SECONDS));
+
+        parked.stop(DEADLINE);
+
+        assertFalse(wasInterrupted.get());
     }
 
     // The agent is busy all the time; it ends nevertheless, and is closed although the handler throws.
