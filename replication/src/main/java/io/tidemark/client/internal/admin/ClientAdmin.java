@@ -54,7 +54,7 @@ public final class ClientAdmin implements Admin {
     private static final Logger LOG = LoggerFactory.getLogger(ClientAdmin.class);
 
     /** Retries on other brokers when a topic is unknown; about one second in total. */
-    private static final int UNKNOWN_TOPIC_RETRIES = 20;
+    private static final int UNKNOWN_TOPIC_RETRIES = 24;
 
     private static final long LEADER_WAIT_NS = 5_000_000_000L;
 

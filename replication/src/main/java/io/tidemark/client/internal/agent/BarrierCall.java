@@ -21,8 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BarrierCall extends Call<Long> {
     private static final int SINCE_VERSION = 2;
-    private static final int QUICK_ATTEMPTS = 5;
-    private static final long QUICK_PAUSE_NS = 2_000_000L;
 
     /** Well above the time for which a leader holds a request, because a later reply closes the connection. */
     private static final long REPLY_WAIT_MIN_NS = 5_000_000_000L;
@@ -32,7 +30,6 @@ public final class BarrierCall extends Call<Long> {
     private final Runnable onAttempt;
     private final LeaderRoute route = LeaderRoute.forReads();
     private final long mark;
-    private int retries;
 
     /** {@code onAttempt} runs before each request. The result covers what happened before its last run. */
     public BarrierCall(TopicPartition name, ClientAgent.Context context, long nowNs, Runnable onAttempt) {
@@ -58,12 +55,6 @@ public final class BarrierCall extends Call<Long> {
             retry(ErrorCode.REQUEST_TIMED_OUT, "the partition has no leader");
         }
         return leader;
-    }
-
-    @Override
-    long pauseNs() {
-        // A new leader needs a few milliseconds to open its log.
-        return ++retries <= QUICK_ATTEMPTS ? QUICK_PAUSE_NS : super.pauseNs();
     }
 
     @Override

@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the result type
  */
 public abstract class Call<T> implements ReplyHandler {
-    private static final long PAUSE_NS = 50_000_000L;
+    protected static final long PAUSE_MAX_NS = 50_000_000L;
+
+    private static final long PAUSE_MIN_NS = 2_000_000L;
 
     private final String what;
     private final long deadlineNs;
@@ -32,6 +34,7 @@ public abstract class Call<T> implements ReplyHandler {
     private boolean pausing;
     private boolean retried;
     private long askAtNs;
+    private long pauseNs;
 
     protected Call(String what, long deadlineNs) {
         this.what = what;
@@ -52,9 +55,10 @@ public abstract class Call<T> implements ReplyHandler {
         return false;
     }
 
-    /** Returns the backoff before a retry. */
-    long pauseNs() {
-        return PAUSE_NS;
+    /** Returns the next backoff. The first is short, because a new leader or coordinator is ready within milliseconds. */
+    protected long nextPauseNs() {
+        pauseNs = Math.min(PAUSE_MAX_NS, Math.max(PAUSE_MIN_NS, 2 * pauseNs));
+        return pauseNs;
     }
 
     protected abstract void encode(MessageWriter writer, long correlationId);
@@ -138,7 +142,7 @@ public abstract class Call<T> implements ReplyHandler {
         if (pausing) {
             pausing = false;
             asked.clear();
-            askAtNs = Deadlines.after(nowNs, pauseNs());
+            askAtNs = Deadlines.after(nowNs, nextPauseNs());
             return false;
         }
         if ((!asked.isEmpty() && !mayAskSeveral()) || (askAtNs != 0 && !Deadlines.passed(nowNs, askAtNs))) {

@@ -25,9 +25,6 @@ public final class OffsetsCall extends Call<OffsetsCall.Offsets> {
 
     public static final int NO_EPOCH = -1;
 
-    private static final int QUICK_ATTEMPTS = 5;
-    private static final long QUICK_PAUSE_NS = 2_000_000L;
-
     /** {@code found} is null if nothing was searched for, or all committed records are older than the time. */
     public record Offsets(
             UUID topicId,
@@ -60,7 +57,6 @@ public final class OffsetsCall extends Call<OffsetsCall.Offsets> {
     private final int epoch;
     private final Metadata metadata;
     private final LeaderRoute route = LeaderRoute.forReads();
-    private int attempts;
 
     public OffsetsCall(TopicPartition name, long timestamp, Metadata metadata, long deadlineNs) {
         this(name, timestamp, NO_EPOCH, metadata, deadlineNs);
@@ -88,12 +84,6 @@ public final class OffsetsCall extends Call<OffsetsCall.Offsets> {
             metadata.refresh();
         }
         return leader;
-    }
-
-    @Override
-    long pauseNs() {
-        // A new leader needs a few milliseconds to open its log.
-        return ++attempts <= QUICK_ATTEMPTS ? QUICK_PAUSE_NS : super.pauseNs();
     }
 
     @Override

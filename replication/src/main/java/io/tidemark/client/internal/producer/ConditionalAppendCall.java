@@ -113,6 +113,12 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
         return checkTopic(view) && identity.isReady() && leader != null && build(leader) ? leader : null;
     }
 
+    /** Limited retries would all be spent before the client knows the new leader, if they came sooner. */
+    @Override
+    protected long nextPauseNs() {
+        return retries == Integer.MAX_VALUE ? super.nextPauseNs() : PAUSE_MAX_NS;
+    }
+
     private boolean checkTopic(MetadataSnapshot view) {
         final Metadata metadata = context.metadata();
         metadata.add(batch.topic());

@@ -71,6 +71,14 @@ class AgentPartsTest {
     }
 
     @Test
+    void shouldRetryACallSoonAndThenBackOff() {
+        final Call<?> call = new MetadataCall(List.of(), 0, 0);
+        for (long pauseMs : new long[] {2, 4, 8, 16, 32, 50, 50}) {
+            assertEquals(Duration.ofMillis(pauseMs), Duration.ofNanos(call.nextPauseNs()));
+        }
+    }
+
+    @Test
     void shouldReadAddresses() {
         assertEquals(List.of(new HostPort("a", 1), new HostPort("::1", 65_535)), HostPort.parse("a:1, [::1]:65535"));
         assertEquals(List.of(new HostPort("a", 1)), HostPort.parse("a:1, "));
