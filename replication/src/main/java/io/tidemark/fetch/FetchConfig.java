@@ -8,7 +8,8 @@ package io.tidemark.fetch;
  *     is still returned whole
  * @param replyTimeoutNs how long after {@code maxWaitMs}, or after a part of a reply, a silent connection is closed
  * @param backOffMinNs the initial reconnect backoff, doubled after each failure
- * @param partitionBackOffNs the delay before a partition is fetched again after an error
+ * @param partitionBackOffNs the longest delay before a partition is fetched again after an error; the first is a 32nd
+ *     of it, and each further one doubles
  */
 public record FetchConfig(
         int maxWaitMs,

@@ -31,6 +31,11 @@ public final class FollowedPartition {
     long reportedLogStart;
     long leaderTombstoneLimit;
     boolean backingOff;
+    /** Whether the fetcher lists the partition, which it still does for a moment after a new epoch ended the backoff. */
+    boolean isListedForBackOff;
+    /** The last backoff, or 0 if there was none in this epoch since the last append. */
+    long backOffNs;
+
     long backOffUntilNs;
     /** Whether fetching is paused until {@link #onFlushed}. */
     boolean held;
@@ -90,6 +95,7 @@ public final class FollowedPartition {
         leaderEpoch = epoch;
         ahead.deferredEnd = Log.NO_OFFSET;
         backingOff = false;
+        backOffNs = 0;
         held = false;
     }
 

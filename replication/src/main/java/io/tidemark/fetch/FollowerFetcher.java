@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FollowerFetcher {
     private static final long NO_DEADLINE = Long.MAX_VALUE;
+    private static final int BACK_OFF_DOUBLINGS = 5;
 
     final FetchConfig config;
     final Transport transport;
@@ -151,13 +152,15 @@ public final class FollowerFetcher {
         }
     }
 
+    /** The first retry comes soon, because a follower often learns of a new topic or epoch just before its leader. */
     void backOff(FollowedPartition partition, long nowNs) {
-        partition.backOffUntilNs = nowNs + config.partitionBackOffNs();
-        if (!partition.backingOff) {
-            partition.backingOff = true;
-            if (!backingOff.contains(partition)) {
-                backingOff.add(partition);
-            }
+        long maxNs = config.partitionBackOffNs();
+        partition.backOffNs = Math.min(maxNs, Math.max(maxNs >> BACK_OFF_DOUBLINGS, 2 * partition.backOffNs));
+        partition.backOffUntilNs = nowNs + partition.backOffNs;
+        partition.backingOff = true;
+        if (!partition.isListedForBackOff) {
+            partition.isListedForBackOff = true;
+            backingOff.add(partition);
         }
     }
 
@@ -178,7 +181,10 @@ public final class FollowerFetcher {
             LeaderConnection leader = partition.leader;
             if (partition.backingOff && nowNs < partition.backOffUntilNs) {
                 backingOff.set(kept++, partition);
-            } else if (partition.backingOff && leader != null) {
+                continue;
+            }
+            partition.isListedForBackOff = false;
+            if (partition.backingOff && leader != null) {
                 partition.backingOff = false;
                 leader.enqueue(partition);
                 work++;

@@ -133,6 +133,9 @@ final class ReplyApplier {
         boolean ok =
                 fetcher.sink.onData(partition, buffer, index, p.payloadLength(), p.highWatermark(), p.logStartOffset());
         onPrefixConfirmed(partition, p);
+        if (ok) {
+            partition.backOffNs = 0;
+        }
         return ok;
     }
 

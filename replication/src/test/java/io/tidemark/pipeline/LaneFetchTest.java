@@ -121,6 +121,29 @@ class LaneFetchTest {
         }
     }
 
+    // The follower learns of each epoch before its leader does. The clock is simulated, in steps of 1 ms.
+    @Test
+    void shouldRetryARejectedFetchSoonAndThenBackOff() {
+        PartitionId pid = createAll().get(0);
+        for (int epoch = 0; epoch < 2; epoch++) {
+            PartitionState next = cluster.electing(pid, 1, 1, 2);
+            cluster.node(2).apply(pid, next);
+            cluster.run();
+            List<Integer> pausesMs = new ArrayList<>();
+            for (int pausedMs = 1; pausesMs.size() < 8 && pausedMs < 1000; pausedMs++) {
+                mentioned.clear();
+                cluster.advanceMs(1);
+                if (mentioned.contains(1)) {
+                    pausesMs.add(pausedMs);
+                    pausedMs = 0;
+                }
+            }
+            assertEquals(List.of(4, 7, 13, 25, 50, 100, 100, 100), pausesMs);
+            cluster.publish(pid, next);
+            cluster.advanceMs(200);
+        }
+    }
+
     // A reply has room for one batch: all partitions with data take turns, though the first always has more.
     @Test
     void shouldServePartitionsInTurns() {

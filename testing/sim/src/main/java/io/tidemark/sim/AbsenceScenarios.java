@@ -166,7 +166,9 @@ final class AbsenceScenarios {
             run.bringBack();
             demand("C-10", topic.isHeld() && run.broker(1).logs().contains("a-0"), "both histories wait: " + topic);
             RestoreFaults.decide(run.scenario.cluster, Set.of());
-            demand("C-10", topic.check().equals(List.of(3L)) && topic.hasStray(), "one record is set aside");
+            demand("C-10", topic.check().equals(List.of(3L)), "one record is lost");
+            // Broker 1 is no longer a replica, so the check does not wait for it.
+            demand("C-10", run.scenario.cluster.await(10 * SECOND_NS, topic::hasStray), "that record is set aside");
         }
     }
 

@@ -85,7 +85,8 @@ final class HandoverScenariosTest {
         History.Sent sent = acknowledged(scenario);
 
         a.beginClose(() -> scenario.cluster.oracle().onDied(a));
-        scenario.runFor(SECOND_NS / 4);
+        // Less than the followers' head start of 500 ms, which would run out if their fetches did not count.
+        scenario.runFor(SECOND_NS * 9 / 20);
 
         assertNotEquals(a, scenario.leader());
         History.Sent later = acknowledged(scenario);
