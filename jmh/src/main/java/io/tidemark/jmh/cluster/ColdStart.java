@@ -16,8 +16,6 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * the record is {@code acknowledged}. The caller deletes the temporary directory.
  */
 public final class ColdStart {
-    private static final String TEST_KIT = "org.apache.kafka.common.test.";
-
     private ColdStart() {}
 
     public static void main(String[] arguments) throws Exception {
@@ -27,7 +25,9 @@ public final class ColdStart {
         });
         boolean isKafka = ClusterType.valueOf(arguments[0].toUpperCase(Locale.ROOT)) == ClusterType.KAFKA;
         long startNs = System.nanoTime();
-        String bootstrap = isKafka ? startKafka() : startTidemark(Files.createTempDirectory("broker"));
+        String bootstrap = isKafka
+                ? KafkaTestKit.start(1, Map.of()).bootstrap()
+                : startTidemark(Files.createTempDirectory("broker"));
         long readyNs = System.nanoTime();
         // Short back-offs, so that a retry while the topic is created adds little.
         Map<String, Object> config =
@@ -50,28 +50,5 @@ public final class ColdStart {
                         .build())
                 .kafkaAddress()
                 .orElseThrow();
-    }
-
-    /** One node is both broker and controller. Reflection keeps the server and Scala out of the build. */
-    private static String startKafka() throws ReflectiveOperationException {
-        Class<?> type = Class.forName(TEST_KIT + "TestKitNodes$Builder");
-        Object builder = type.getConstructor().newInstance();
-        type.getMethod("setCombined", boolean.class).invoke(builder, true);
-        type.getMethod("setNumBrokerNodes", int.class).invoke(builder, 1);
-        type.getMethod("setNumControllerNodes", int.class).invoke(builder, 1);
-        Object nodes = call(builder, "build");
-        Object cluster = call(
-                Class.forName(TEST_KIT + "KafkaClusterTestKit$Builder")
-                        .getConstructor(nodes.getClass())
-                        .newInstance(nodes),
-                "build");
-        call(cluster, "format");
-        call(cluster, "startup");
-        call(cluster, "waitForReadyBrokers");
-        return (String) call(cluster, "bootstrapServers");
-    }
-
-    private static Object call(Object target, String method) throws ReflectiveOperationException {
-        return target.getClass().getMethod(method).invoke(target);
     }
 }

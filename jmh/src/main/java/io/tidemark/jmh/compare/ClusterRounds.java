@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 /**
  * Measures one load after another: it warms each cluster with the load, and then samples them in turns. A cluster runs
  * from its first load to its last, but some loads get new clusters. So does any load whose clusters have not all run
- * the same loads before, because one of them would be warmer.
+ * the same loads before, because one of them would be warmer. A section that the README repeats gets new clusters for
+ * each round, because the JVMs of one system differ more than the samples of one JVM.
  */
 final class ClusterRounds implements AutoCloseable {
     /** The duration of a cluster's first failover, which runs code that no JVM of the cluster has run before. */
@@ -35,13 +36,8 @@ final class ClusterRounds implements AutoCloseable {
     /** Tidemark's own clients warm neither its Kafka port nor Kafka's clients. */
     private static final Load KAFKA_REQUESTS = new Load(Load.Pace.ONE_IN_FLIGHT, 100, 1, Load.Option.KAFKA_CLIENT);
 
-    /** The loads of a run share this time, because each also warms the cluster for the next. */
-    private static final Duration WARMUP_OF_RUN = Duration.ofMinutes(2);
-
-    private static final Duration WARMUP_SHARE_MIN = Duration.ofSeconds(20);
-
-    /** The first warm-up compiles most of a cluster's code. */
-    private static final Duration FIRST_WARMUP_MAX = Duration.ofSeconds(45);
+    /** With new clusters for each round, the round's sample is the median of so many. */
+    private static final int SAMPLES_PER_CLUSTER = 3;
 
     private static final Duration SHORT_FIRST_WARMUP_MAX = Duration.ofSeconds(10);
 
@@ -63,25 +59,49 @@ final class ClusterRounds implements AutoCloseable {
         void take(Source.Cluster source) throws IOException, InterruptedException;
     }
 
+    private interface Measurement {
+        void take(Load load, List<Source.Cluster> turns) throws InterruptedException;
+    }
+
     private final Map<Cluster, Running> running = new LinkedHashMap<>();
     private final Effort effort;
     private final Path target;
-    private final Set<Source> inReadme;
 
     /** After this time a load is measured anyway, and the page marks its figure. */
     private final long warmupMaxNs;
 
-    ClusterRounds(Effort effort, Path target, List<Source.Cluster> all, Set<Source> inReadme) {
-        long loads = all.stream().map(Source.Cluster::load).distinct().count();
-        long shareNs = Math.max(WARMUP_SHARE_MIN.toNanos(), WARMUP_OF_RUN.toNanos() / Math.max(1, loads));
-        warmupMaxNs = effort == Effort.BRIEF ? shareNs / 2 : shareNs;
+    ClusterRounds(Effort effort, Duration warmupMax, Path target) {
         this.effort = effort;
+        this.warmupMaxNs = warmupMax.toNanos();
         this.target = target;
-        this.inReadme = inReadme;
     }
 
-    /** Measures the sources of one section. {@code later} are those of the following sections. */
-    void run(List<Source.Cluster> sources, List<Source.Cluster> later, Samples samples) throws InterruptedException {
+    /**
+     * Measures the sources of one section.
+     *
+     * @param inReadme those whose rows the README repeats
+     * @param later those of the following sections
+     */
+    void run(List<Source.Cluster> sources, List<Source.Cluster> inReadme, List<Source.Cluster> later, Samples samples)
+            throws InterruptedException {
+        if (inReadme.stream().allMatch(source -> source.load().pace() == Load.Pace.FAILOVER)) {
+            forEachLoad(sources, later, (load, turns) -> measure(load, turns, inReadme, samples));
+            return;
+        }
+        for (int round = 0; round < effort.readmeRounds(); round++) {
+            boolean isReversed = round % 2 == 1;
+            close();
+            forEachLoad(sources, later, (load, turns) -> {
+                if (isReversed) {
+                    Collections.reverse(turns);
+                }
+                measureRound(turns, samples);
+            });
+        }
+    }
+
+    private void forEachLoad(List<Source.Cluster> sources, List<Source.Cluster> later, Measurement measurement)
+            throws InterruptedException {
         List<Source.Cluster> left = new ArrayList<>(sources);
         while (!left.isEmpty()) {
             Load load = withoutPeerOption(left.get(0).load());
@@ -95,7 +115,7 @@ final class ClusterRounds implements AutoCloseable {
             } else if (clusters.stream().map(this::loadsOf).distinct().count() > 1) {
                 clusters.forEach(this::stop);
             }
-            measure(load, new ArrayList<>(turns), samples);
+            measurement.take(load, new ArrayList<>(turns));
             clusters.forEach(cluster -> loadsOf(cluster).add(load));
             List<Cluster> needed = Stream.concat(left.stream(), later.stream())
                     .filter(source -> !needsNewCluster(source.load()))
@@ -129,37 +149,50 @@ final class ClusterRounds implements AutoCloseable {
     }
 
     /** Before the rounds comes the warm-up, or the first failover or join. Restarts and rolls have neither. */
-    private void measure(Load load, List<Source.Cluster> turns, Samples samples) throws InterruptedException {
+    private void measure(Load load, List<Source.Cluster> turns, List<Source.Cluster> inReadme, Samples samples)
+            throws InterruptedException {
         switch (load.pace()) {
-            case FAILOVER, FIRST_FAILOVER -> firstFailovers(turns, samples);
+            case FAILOVER, FIRST_FAILOVER -> firstFailovers(turns, inReadme, samples);
             case JOIN -> takeTurns(turns, samples, source -> sample(Cluster.of(source), source.load(), "first"));
             case RESTART, ROLL -> {}
-            default -> {
-                List<Cluster> clusters = turns.stream().map(Cluster::of).toList();
-                // A cluster that has two turns must not get twice the time.
-                takeTurns(
-                        turns,
-                        samples,
-                        source -> warm(source, warmupMaxNs / Collections.frequency(clusters, Cluster.of(source))));
-            }
+            default -> warmAll(turns, samples);
         }
         if (load.pace() == Load.Pace.FIRST_FAILOVER) {
             return;
         }
-        boolean isInReadme = load.pace() != Load.Pace.FAILOVER && turns.stream().anyMatch(inReadme::contains);
         long startNs = System.nanoTime();
-        for (int round = 0;
-                effort.needsRound(round, System.nanoTime() - startNs) || (isInReadme && round < effort.readmeRounds());
-                round++) {
-            takeTurns(turns, samples, source -> {
-                Thread.sleep(PAUSE.toMillis());
-                samples.add(source, sample(Cluster.of(source), source.load(), "sample"));
-            });
+        for (int round = 0; effort.needsRound(round, System.nanoTime() - startNs); round++) {
+            takeTurns(turns, samples, source -> samples.add(source, sampleAfterPause(source)));
         }
     }
 
+    /** Adds one sample for each source, whose cluster is new in this round. */
+    private void measureRound(List<Source.Cluster> turns, Samples samples) throws InterruptedException {
+        warmAll(turns, samples);
+        Samples round = new Samples();
+        for (int count = 0; count < SAMPLES_PER_CLUSTER; count++) {
+            takeTurns(turns, samples, source -> round.add(source, sampleAfterPause(source)));
+        }
+        turns.forEach(source -> samples.add(source, round.medians(source)));
+    }
+
+    private Map<String, Double> sampleAfterPause(Source.Cluster source) throws IOException, InterruptedException {
+        Thread.sleep(PAUSE.toMillis());
+        return sample(Cluster.of(source), source.load(), "sample");
+    }
+
+    private void warmAll(List<Source.Cluster> turns, Samples samples) throws InterruptedException {
+        List<Cluster> clusters = turns.stream().map(Cluster::of).toList();
+        // A cluster that has two turns must not get twice the time.
+        takeTurns(
+                turns,
+                samples,
+                source -> warm(source, warmupMaxNs / Collections.frequency(clusters, Cluster.of(source))));
+    }
+
     /** A cluster has only one first failover, so each round starts new ones. Those of the last round keep running. */
-    private void firstFailovers(List<Source.Cluster> turns, Samples samples) throws InterruptedException {
+    private void firstFailovers(List<Source.Cluster> turns, List<Source.Cluster> inReadme, Samples samples)
+            throws InterruptedException {
         Step first = source -> {
             Map<String, Double> metrics = new HashMap<>(sample(Cluster.of(source), source.load(), "first"));
             metrics.put(FIRST_FAILOVER, Objects.requireNonNull(metrics.remove("ms")));
@@ -203,20 +236,21 @@ final class ClusterRounds implements AutoCloseable {
             sample(cluster, requests, "start");
         }
         if (start(cluster).requests().add(requests) && !withoutPeerOption(load).equals(requests)) {
-            warm(
-                    cluster,
-                    requests,
-                    (staysCold && effort != Effort.FULL ? SHORT_FIRST_WARMUP_MAX : FIRST_WARMUP_MAX).toNanos());
+            boolean isShort = staysCold && effort != Effort.FULL;
+            warm(cluster, requests, isShort ? SHORT_FIRST_WARMUP_MAX.toNanos() : warmupMaxNs / 2);
         }
         warm(cluster, load, staysCold ? 0 : limitNs);
     }
 
     private void warm(Cluster cluster, Load load, long limitNs) throws IOException {
         long startNs = System.nanoTime();
-        boolean isWarm;
+        WarmUp warmUp = new WarmUp();
         do {
-            isWarm = Samples.isWarm(sample(cluster, load, "warm-up"));
-        } while (!isWarm && System.nanoTime() - startNs < limitNs);
+            warmUp.add(sample(cluster, load, "warm-up"));
+        } while (!warmUp.isSteady() && System.nanoTime() - startNs < limitNs);
+        System.err.println(
+                "compare: " + cluster + " " + load + (warmUp.isSteady() ? " is" : " is not") + " steady after "
+                        + Duration.ofNanos(System.nanoTime() - startNs).toSeconds() + " s");
     }
 
     private Running start(Cluster cluster) throws IOException {

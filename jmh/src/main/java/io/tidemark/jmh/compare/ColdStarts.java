@@ -10,14 +10,15 @@ import java.util.List;
 import java.util.Map;
 import org.agrona.IoUtil;
 
-/** Runs {@link ColdStart} for each system in turns. The first round only loads the jars into the page cache. */
+/** Runs a new JVM for each system in turns. {@link ColdStart} has a round before, to load the jars into the page cache. */
 final class ColdStarts {
     private ColdStarts() {}
 
     static void run(List<Source.Start> starts, Effort effort, Samples samples, Path target) {
         List<Source.Start> sources = new ArrayList<>(starts);
         long startNs = System.nanoTime();
-        for (int round = -1; effort.needsRound(round, System.nanoTime() - startNs); round++) {
+        int firstRound = sources.stream().anyMatch(source -> source.main() == ColdStart.class) ? -1 : 0;
+        for (int round = firstRound; effort.needsRound(round, System.nanoTime() - startNs); round++) {
             for (Source.Start source : sources) {
                 try {
                     Map<String, Double> metrics = sample(source, target);
@@ -36,7 +37,7 @@ final class ColdStarts {
     private static Map<String, Double> sample(Source.Start source, Path target) throws IOException {
         Path directory = Files.createTempDirectory("tidemark-start");
         try (ClusterProcess process =
-                new ClusterProcess(source.build(), source.type(), target, ColdStart.class, directory)) {
+                new ClusterProcess(source.build(), source.type(), target, source.main(), directory)) {
             return process.nextSample("start");
         } finally {
             IoUtil.delete(directory.toFile(), true);

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import joptsimple.OptionException;
 import joptsimple.OptionParser;
 import joptsimple.OptionSet;
@@ -15,7 +14,8 @@ import joptsimple.OptionSet;
 /** The command behind {@code jmh/compare}. */
 public final class Compare {
     private static final String USAGE = """
-        Usage: jmh/compare [--quick | --brief] [--rows PREFIX,...] [--release COMMIT] [--json FILE] [--page]
+        Usage: jmh/compare [--quick | --brief] [--rows PREFIX,...] [--release COMMIT] [--warm-up SECONDS]
+                           [--json FILE] [--page]
                jmh/compare --page FILE...
                jmh/compare --insert FILE
                jmh/compare --flag ...  runs Tidemark with --add-exports; must come first (default: --no-flag)
@@ -23,6 +23,7 @@ public final class Compare {
           --brief  take two or three samples (three for the README's rows), and shorten the clusters' warm-ups
           --rows   run only the rows whose names start with one of the prefixes
           --release  also run each row on the build of an earlier commit or tag, and print the ratio to it
+          --warm-up  the longest warm-up of a cluster for one load (default: 90, or 45 with --brief or --quick)
           --list   print the rows without running them
           --json   write all samples to FILE as sections finish (default: jmh/target/compare/last.json)
           --page   rewrite the measured sections of docs/reference/performance.md as they finish, or
@@ -60,8 +61,9 @@ public final class Compare {
                 .withRequiredArg()
                 .defaultsTo(root.resolve("jmh/target/compare/last.json").toString());
         var release = parser.accepts("release").withRequiredArg();
+        var warmUp = parser.accepts("warm-up").withRequiredArg().ofType(Integer.class);
         var insert = parser.accepts("insert")
-                .availableUnless("page", "rows", "release", "json", "quick", "brief")
+                .availableUnless("page", "rows", "release", "json", "quick", "brief", "warm-up")
                 .withRequiredArg();
         var files = parser.nonOptions();
         OptionSet options = parser.parse(arguments);
@@ -69,6 +71,10 @@ public final class Compare {
         List<Row.Heading> all =
                 Rows.select(List.of()).stream().map(Row::heading).toList();
         Effort effort = effort(options);
+        Duration warmupMax = options.has(warmUp) ? Duration.ofSeconds(options.valueOf(warmUp)) : effort.warmupMax();
+        if (warmupMax.isNegative()) {
+            throw new IllegalArgumentException("--warm-up must be 0 or more: seconds=" + warmupMax.toSeconds());
+        }
         Path page = root.resolve("docs/reference/performance.md");
         if (options.has("help")) {
             System.out.print(USAGE);
@@ -83,6 +89,7 @@ public final class Compare {
                     || effort != Effort.FULL
                     || options.has(prefixes)
                     || options.has(json)
+                    || options.has(warmUp)
                     || options.has(release)) {
                 throw new IllegalArgumentException(
                         "files need --page and no other option: files=" + options.valuesOf(files));
@@ -104,7 +111,7 @@ public final class Compare {
             Files.createDirectories(file.toAbsolutePath().getParent());
             report.write(file);
             System.out.println(report.machine() + "; commit: " + report.commit() + "; mode: " + report.mode());
-            measure(measured, effort, target, results -> {
+            measure(measured, effort, warmupMax, target, results -> {
                 report.rows().addAll(results);
                 report.write(file);
                 if (options.has("page")) {
@@ -124,14 +131,11 @@ public final class Compare {
     }
 
     /** Measures one section after another. The sources of a section take turns, and share no samples with another. */
-    static void measure(List<Row> rows, Effort effort, Path target, SectionListener listener)
+    static void measure(List<Row> rows, Effort effort, Duration warmupMax, Path target, SectionListener listener)
             throws IOException, InterruptedException {
         long startNs = System.nanoTime();
         Files.createDirectories(target.resolve("compare"));
-        Set<Source> inReadme = Set.copyOf(sources(
-                rows.stream().filter(row -> Rows.isInReadme(row.heading())).toList(), Source.class));
-        try (ClusterRounds clusters =
-                new ClusterRounds(effort, target, sources(rows, Source.Cluster.class), inReadme)) {
+        try (ClusterRounds clusters = new ClusterRounds(effort, warmupMax, target)) {
             for (List<Row> left = rows; !left.isEmpty(); ) {
                 String title = left.get(0).heading().section();
                 List<Row> section = left.stream()
@@ -143,7 +147,14 @@ public final class Compare {
                 Samples samples = new Samples();
                 JmhForks.run(sources(section, Source.Jmh.class), effort, samples, target);
                 ColdStarts.run(sources(section, Source.Start.class), effort, samples, target);
-                clusters.run(sources(section, Source.Cluster.class), sources(left, Source.Cluster.class), samples);
+                List<Row> inReadme = section.stream()
+                        .filter(row -> Rows.isInReadme(row.heading()))
+                        .toList();
+                clusters.run(
+                        sources(section, Source.Cluster.class),
+                        sources(inReadme, Source.Cluster.class),
+                        sources(left, Source.Cluster.class),
+                        samples);
                 List<Result> results = section.stream().map(samples::result).toList();
                 results.forEach(result -> print(result, Duration.ofNanos(System.nanoTime() - startNs)));
                 System.out.println("        CPU time that the hypervisor took during this section: "
@@ -170,6 +181,9 @@ public final class Compare {
         System.out.printf(
                 "%4d s  %-36s %-26s %-16s %s%n",
                 elapsed.toSeconds(), result.heading().id(), result.summaryText(), result.targetText(), figures);
+        if (result.hasOneColdSide()) {
+            System.out.println("        only one side was warm, so the page leaves this row out");
+        }
         for (Result.Series series : result.series()) {
             if (series.failure() != null) {
                 System.out.println("        " + series.label() + ": " + series.failure());

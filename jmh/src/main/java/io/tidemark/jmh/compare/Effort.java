@@ -19,7 +19,12 @@ enum Effort {
         this.roundsMax = roundsMax;
     }
 
-    /** Returns the least number of rounds for a row that the README repeats. */
+    /** Returns how long a cluster may take to become steady under one load. */
+    Duration warmupMax() {
+        return Duration.ofSeconds(this == FULL ? 90 : 45);
+    }
+
+    /** Returns the number of rounds for a row that the README repeats. */
     int readmeRounds() {
         return Math.min(roundsMax, FULL.roundsMin);
     }

@@ -147,8 +147,14 @@ final class Page {
     }
 
     private static String table(List<Result> rows) {
-        StringBuilder table = new StringBuilder("| Work | Tidemark | Compared with | Ratio |\n|---|---|---|---|\n");
+        StringBuilder table = new StringBuilder();
+        List<String> leftOut = new ArrayList<>();
         for (Result row : rows) {
+            if (row.hasOneColdSide()) {
+                leftOut.add("*" + row.heading().title() + "* ("
+                        + row.series().get(1).label() + ")");
+                continue;
+            }
             List<String> cells = row.hasRatio()
                     ? List.of(
                             row.figureText(0),
@@ -157,6 +163,13 @@ final class Page {
                     : List.of(row.figureText(0), "", "");
             table.append("| " + row.heading().title() + " | " + String.join(" | ", cells) + " |\n");
         }
-        return table.toString();
+        List<String> parts = new ArrayList<>();
+        if (!table.isEmpty()) {
+            parts.add("| Work | Tidemark | Compared with | Ratio |\n|---|---|---|---|\n" + table);
+        }
+        if (!leftOut.isEmpty()) {
+            parts.add("Left out, because only one side was warm: " + String.join("; ", leftOut) + ".\n");
+        }
+        return String.join("\n", parts);
     }
 }

@@ -19,6 +19,10 @@ record Result(Row.Heading heading, List<Series> series) {
         double median() {
             return Result.median(samples);
         }
+
+        boolean wasCold() {
+            return compilerPercent >= COMPILER_PERCENT_MAX;
+        }
     }
 
     /** The ratio of the medians with the extreme ratios of paired samples, or one series' median and extremes. */
@@ -56,6 +60,11 @@ record Result(Row.Heading heading, List<Series> series) {
         return hasRatio() && !failed();
     }
 
+    /** Returns whether the ratio shows the warm-up more than the systems. */
+    boolean hasOneColdSide() {
+        return hasSpeedup() && series.get(0).wasCold() != series.get(1).wasCold();
+    }
+
     boolean loses() {
         return hasSpeedup() && summary().value() < 1;
     }
@@ -65,8 +74,7 @@ record Result(Row.Heading heading, List<Series> series) {
         if (each.failure() != null) {
             return "failed";
         }
-        return number(each.median()) + " " + heading.unit()
-                + (each.compilerPercent() < COMPILER_PERCENT_MAX ? "" : " †");
+        return number(each.median()) + " " + heading.unit() + (each.wasCold() ? " †" : "");
     }
 
     String summaryText() {

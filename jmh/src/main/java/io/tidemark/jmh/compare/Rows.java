@@ -1,9 +1,11 @@
 package io.tidemark.jmh.compare;
 
 import io.tidemark.jmh.cluster.ClusterType;
+import io.tidemark.jmh.cluster.ColdStart;
 import io.tidemark.jmh.cluster.Load;
 import io.tidemark.jmh.cluster.Load.Option;
 import io.tidemark.jmh.cluster.Load.Pace;
+import io.tidemark.jmh.cluster.TestSuite;
 import io.tidemark.jmh.compare.Row.Figure;
 import io.tidemark.jmh.compare.Row.Heading;
 import io.tidemark.jmh.compare.Row.Kind;
@@ -22,21 +24,18 @@ final class Rows {
     private static final double RELEASE_RATIO_MIN = 0.9;
     private static final List<Integer> VALUE_BYTES = List.of(100, 1024);
 
-    /** The rows that the README repeats. They get at least three rounds, and their ratios have two digits. */
-    static final Set<String> IN_README = Set.of(
-            "produce-tcp-100",
-            "kafka-produce-100",
-            "fsynced-throughput",
-            "latency-jraft-p50",
-            "failover-zookeeper-first");
+    /** The rows that the README repeats. They get three rounds with new JVMs, and their ratios have two digits. */
+    static final Set<String> IN_README =
+            Set.of("produce-tcp-100", "fsynced-throughput", "latency-jraft-p50", "failover-zookeeper-first");
 
     private final List<Row> rows = new ArrayList<>();
     private String section = "";
 
     private Rows() {
+        throughput();
         // The long loads come first, because they warm the clusters for the short ones.
         sustained();
-        throughput();
+        furtherThroughput();
         consuming();
         manyClients();
         recoveringCluster();
@@ -46,6 +45,7 @@ final class Rows {
         quietPartitions();
         kafkaTools();
         commitLatency();
+        aeronLatency();
         stateMachine();
         appends();
         fsyncedAppends();
@@ -54,6 +54,7 @@ final class Rows {
         opening();
         recoveryAndCompaction();
         coldStart();
+        testSuite();
         groupJoin();
         rollingDeployment();
     }
@@ -124,7 +125,13 @@ final class Rows {
                 retained[0],
                 score("Chronicle with fsync", jmh("RetainedAppendBenchmark.chronicleFsync", 4, 3, parameters)));
         addLimit("append-retention-limit", "bare writes and fsync", jmh("MachineBenchmark.disk", 1, 3));
-        add("append-retention-1x1024", "The same, unequal: only Tidemark fsyncs", "ms", Kind.TIME, null, retained);
+        add(
+                "append-retention-1x1024",
+                "Under retention, unequal: only Tidemark fsyncs",
+                "ms",
+                Kind.TIME,
+                null,
+                retained);
     }
 
     private void fsyncedAppends() {
@@ -239,6 +246,10 @@ final class Rows {
     private void throughput() {
         section = "Replicated throughput";
         add("produce-tcp-100", "100 B, over TCP", "records/s", Kind.RATE, 1.5, tcpPair(burst(100), "rate"));
+    }
+
+    private void furtherThroughput() {
+        section = "Larger records and Kafka's producer";
         add("produce-tcp-1024", "1 KiB, over TCP", "records/s", Kind.RATE, 1.3, tcpPair(burst(1024), "rate"));
         addLimit("produce-tcp-1024-limit", "bare copies", jmh("MachineBenchmark.copies", 6, 3));
         Load tuned = new Load(Pace.THROUGHPUT, 100, 3, Option.KAFKA_CLIENT);
@@ -261,7 +272,8 @@ final class Rows {
         Figure own = cluster(TIDEMARK, ClusterType.TIDEMARK_TLS, burst(1024), "rate");
         Figure plaintext = cluster("plaintext", ClusterType.TIDEMARK_TCP, burst(1024), "rate");
         Figure kafka = cluster("Kafka with TLS", ClusterType.KAFKA_TLS, burst(1024), "rate");
-        add("tls-1024", title, "records/s", Kind.RATE, 0.5, own, plaintext);
+        add("tls-1024-plaintext", title, "records/s", Kind.RATE, 0.5, own, plaintext);
+        section = "Mutual TLS against Kafka";
         add("tls-1024-kafka", title, "records/s", Kind.RATE, 1.0, own, kafka);
         addLimit("tls-1024-limit", "bare cipher and copies", jmh("MachineBenchmark.encryptedCopies", 6, 3));
     }
@@ -297,13 +309,6 @@ final class Rows {
                 Kind.TIME,
                 1.0,
                 quietPair(type, load, "cpu"));
-        add(
-                id + "-p50",
-                "From a send to the consumer, p50" + clients,
-                "µs",
-                Kind.TIME,
-                null,
-                quietPair(type, load, "p50"));
     }
 
     /** For the loads that measure CPU time. */
@@ -433,19 +438,23 @@ final class Rows {
     private void commitLatency() {
         section = "Commit latency and fsynced topics";
         Load load = new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.NONE);
+        add("latency-jraft-p50", "One in flight, p50", "µs", Kind.TIME, null, jraftPair(load, "p50"));
+        Load fsynced = new Load(Pace.THROUGHPUT, 100, 1, Option.FSYNC);
+        add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 1.0, jraftPair(fsynced, "rate"));
+    }
+
+    private void aeronLatency() {
+        section = "Commit latency against Aeron";
+        Load load = new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.NONE);
         String title = "One in flight, p50";
-        Figure[] parking = jraftPair(load, "p50");
+        Figure parking = cluster(TIDEMARK, ClusterType.TIDEMARK_ONE_JVM, load, "p50");
         Figure yielding = cluster(TIDEMARK, ClusterType.TIDEMARK_YIELDING, load, "p50");
         Figure aeron = cluster("Aeron", ClusterType.AERON, load, "p50");
         Figure yieldingAeron =
                 cluster("yielding Aeron", ClusterType.AERON, new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.YIELD), "p50");
-        add("latency-jraft-p50", title, "µs", Kind.TIME, null, parking);
-        add("latency-aeron-p50", title, "µs", Kind.TIME, null, parking[0], aeron);
-        add("latency-aeron-yield-p50", title, "µs", Kind.TIME, 1.0, parking[0], yieldingAeron);
-
+        add("latency-aeron-p50", title, "µs", Kind.TIME, null, parking, aeron);
+        add("latency-aeron-yield-p50", title, "µs", Kind.TIME, 1.0, parking, yieldingAeron);
         add("latency-yielding-p50", title + ", yielding", "µs", Kind.TIME, null, yielding, yieldingAeron);
-        Load fsynced = new Load(Pace.THROUGHPUT, 100, 1, Option.FSYNC);
-        add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 1.0, jraftPair(fsynced, "rate"));
     }
 
     private void transactions() {
@@ -508,8 +517,22 @@ final class Rows {
                 "ms",
                 Kind.TIME,
                 5.0,
-                new Figure(TIDEMARK, new Source.Start(Build.CURRENT, ClusterType.TIDEMARK_LISTENER), "acknowledged"),
-                new Figure("Kafka", new Source.Start(Build.CURRENT, ClusterType.KAFKA), "acknowledged"));
+                startPair(ColdStart.class, "acknowledged"));
+    }
+
+    private void testSuite() {
+        section = "A suite of tests";
+        add("test-class-1", "A class with one broker", "ms", Kind.TIME, 1.0, startPair(TestSuite.class, "one"));
+        add("test-class-3", "A class with three brokers", "ms", Kind.TIME, 1.0, startPair(TestSuite.class, "three"));
+        Figure topic = startPair(TestSuite.class, "topic")[0];
+        add("test-topic", "A new replicated topic, until it acknowledges", "ms", Kind.TIME, null, topic);
+    }
+
+    private static Figure[] startPair(Class<?> main, String metric) {
+        return new Figure[] {
+            new Figure(TIDEMARK, new Source.Start(Build.CURRENT, ClusterType.TIDEMARK_LISTENER, main), metric),
+            new Figure("Kafka", new Source.Start(Build.CURRENT, ClusterType.KAFKA, main), metric)
+        };
     }
 
     private void add(String id, String title, String unit, Kind kind, @Nullable Double target, Figure... figures) {

@@ -29,6 +29,18 @@ final class Samples {
         return failures.containsKey(source);
     }
 
+    /** Returns the median of each metric of the source. */
+    Map<String, Double> medians(Source source) {
+        Map<String, Double> medians = new HashMap<>();
+        for (Map<String, Double> metrics : samples.getOrDefault(source, List.of())) {
+            for (String metric : metrics.keySet()) {
+                List<Double> values = values(source, metric);
+                medians.put(metric, values.isEmpty() ? Double.NaN : Result.median(values));
+            }
+        }
+        return medians;
+    }
+
     Result result(Row row) {
         return new Result(
                 row.heading(), row.figures().stream().map(this::series).toList());

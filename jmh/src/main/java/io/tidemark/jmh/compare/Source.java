@@ -17,11 +17,11 @@ sealed interface Source {
         }
     }
 
-    /** The start of one embedded broker in a new JVM. */
-    record Start(Build build, ClusterType type) implements Source {
+    /** A program that starts embedded brokers in a new JVM, and prints one sample. */
+    record Start(Build build, ClusterType type, Class<?> main) implements Source {
         @Override
         public Source of(Build other) {
-            return new Start(other, type);
+            return new Start(other, type, main);
         }
     }
 

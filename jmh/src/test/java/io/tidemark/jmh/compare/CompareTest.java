@@ -10,6 +10,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -103,6 +104,39 @@ class CompareTest {
         }
         assertEquals("2 records/s", samples.result(row).figureText(0));
         assertEquals("1 records/s †", samples.result(row).figureText(1));
+    }
+
+    private static boolean isSteady(double compilerPercent, double... rates) {
+        WarmUp warmUp = new WarmUp();
+        for (double rate : rates) {
+            warmUp.add(Map.of("rate", rate, CompilerShare.METRIC, compilerPercent));
+        }
+        return warmUp.isSteady();
+    }
+
+    @Test
+    void aWarmUpNeedsIdleCompilersAndASteadyRate() {
+        assertTrue(isSteady(4, 10, 100, 100, 100, 105, 50, 109));
+        assertFalse(isSteady(5, 100, 100, 100, 100, 100, 100));
+        assertFalse(isSteady(0, 100, 100, 100, 100, 100));
+        assertFalse(isSteady(0, 100, 105, 110, 115, 120, 125));
+        assertFalse(isSteady(0, 100, 100, 100, 80, 80, 80));
+    }
+
+    @Test
+    void thePageLeavesOutARatioWithOnlyOneColdSide() throws IOException {
+        Path page = page();
+        Result warm = result("a", Row.Kind.TIME, 1.0);
+        Result.Series cold = new Result.Series("Peer", List.of(4.0), null, 5);
+        Page.insert(
+                page,
+                headings("a"),
+                saved("laptop", new Result(warm.heading(), List.of(warm.series().get(0), cold))));
+        String text = Files.readString(page);
+        assertTrue(text.contains("only one side was warm: *a < b* (Peer).") && !text.contains("×"), text);
+
+        Page.insert(page, headings("a"), saved("laptop", new Result(warm.heading(), List.of(cold, cold))));
+        assertTrue(Files.readString(page).contains("| 4 ms † | Peer: 4 ms † | 1 ×"));
     }
 
     @Test
@@ -213,9 +247,18 @@ class CompareTest {
             String table = text.substring(text.indexOf('\n', begin), text.indexOf(Page.END, begin));
             // A new section is empty until it is measured.
             assertTrue(
-                    table.isBlank() || table.contains("| " + row.heading().title() + " |"),
+                    table.isBlank()
+                            || table.contains("| " + row.heading().title() + " |")
+                            || table.contains("*" + row.heading().title() + "*"),
                     row.heading().id());
         }
+        assertEquals(
+                List.of(),
+                text.lines()
+                        .filter(line -> line.contains(" × (")
+                                && line.chars().filter(c -> c == '†').count() == 1)
+                        .toList(),
+                "ratios with only one cold side");
     }
 
     @Test
@@ -226,7 +269,7 @@ class CompareTest {
         Row againstJraft = Rows.select(List.of("fsynced")).get(0);
         Row next = new Row(againstJraft.heading(), againstJraft.figures().subList(1, 2));
         List<List<Result>> sections = new ArrayList<>();
-        Compare.measure(List.of(unresolvedPeer, next), Effort.FULL, root, sections::add);
+        Compare.measure(List.of(unresolvedPeer, next), Effort.FULL, Duration.ZERO, root, sections::add);
         assertEquals(List.of(1, 1), sections.stream().map(List::size).toList());
         List<Result> rows = sections.stream().flatMap(List::stream).toList();
         assertTrue(rows.get(0).series().get(0).failure().contains("kafka.classpath"));
