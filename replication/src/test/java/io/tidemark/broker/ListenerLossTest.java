@@ -3,6 +3,7 @@ package io.tidemark.broker;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
@@ -451,6 +452,32 @@ class ListenerLossTest {
                         .sorted()
                         .toList(),
                 handled.stream().sorted().toList());
+    }
+
+    // The scan for the key of record 7 must not tell that of record 6, which still hangs, that it misses nothing.
+    @Test
+    void shouldKeepTheNewRecordOfAKeyThatHangsInALostOne() throws IOException {
+        start(1);
+        send("old", 0, 8);
+        CompletableFuture<Boolean> mayEnd = new CompletableFuture<>();
+        Listener listener = listen(false).orderedByKey().workers(3).start(message -> {
+            holdAt("old 6", message);
+            if (message.value().equals("old 7")) {
+                mayEnd.get();
+            }
+            handled.add(message.value());
+        });
+        await("the other records", () -> listener.status().handled() == 6 && metric("listener.keys.open") == 2);
+        losePower("in", 4);
+        await("the loss", () -> lostMetric() == 4);
+        mayEnd.complete(true);
+        await("the scan", () -> metric("listener.keys.open") == 1);
+
+        send("new", 4, 8);
+        await("the last record", () -> handled.contains("new 7"));
+        mayContinue.complete(true);
+        awaitCommitted(8);
+        assertTrue(handled.contains("new 6"));
     }
 
     // The open key's offset is beyond the new end of the log, and its commit has no epoch of its own.

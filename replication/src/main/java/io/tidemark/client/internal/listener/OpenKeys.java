@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.agrona.collections.Int2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +35,7 @@ final class OpenKeys {
     private static final Comparator<OpenKey> BY_RANK = (one, other) -> Long.signum(one.rank - other.rank);
 
     private final Supplier<RecordQueue> newQueue;
-    private final Map<Integer, OpenKey> open = new HashMap<>();
+    private final Int2ObjectHashMap<OpenKey> open = new Int2ObjectHashMap<>(8, 0.5f, false);
 
     /** The queues of the last assignment that have used attempts, or whose abandoned turn has not ended. */
     private final Map<Integer, RecordQueue> former = new HashMap<>();

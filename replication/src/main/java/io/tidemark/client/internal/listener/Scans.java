@@ -144,7 +144,9 @@ final class Scans {
         readBytes = 0;
         refillBytes = keys.idleBytesMax() / 2 / keys.missing().size();
         for (OpenKey other : keys.missing()) {
-            other.isScanning = Objects.requireNonNull(other.missingFrom).offset() >= offset;
+            // A key must stay missing while its turn has lost records, whose end would drop new ones too.
+            other.isScanning =
+                    Objects.requireNonNull(other.missingFrom).offset() >= offset && !other.queue.hasLostRecords();
         }
         if (offset < cursor.offset()) {
             consumer().seek(name, start);

@@ -26,7 +26,7 @@ final class Scheduler {
     private final Commits commits;
     private final Isolation isolation;
     private final WorkerTasks tasks;
-    private final WorkerTask.Sizes taskSizes = new WorkerTask.Sizes();
+    private final WorkerTask.Sizes taskSizes;
 
     /** The place of the partition that is next in the rotation. */
     private int next;
@@ -49,6 +49,7 @@ final class Scheduler {
         this.commits = commits;
         this.isolation = isolation;
         this.tasks = backlogs.tasks();
+        this.taskSizes = new WorkerTask.Sizes(settings.workers());
     }
 
     /** Returns whether a handler may be running that is not overdue. Thread-safe. */

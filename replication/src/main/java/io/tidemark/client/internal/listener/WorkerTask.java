@@ -20,12 +20,19 @@ final class WorkerTask implements Runnable {
     /** Estimates how many turns fit into a task. Workers may overwrite each other's measurement. */
     static final class Sizes {
         private static final long TASK_NS = TimeUnit.MICROSECONDS.toNanos(500);
-        private static final int TURNS_MAX = 64;
 
+        /** The open keys of a partition suffice for the tasks of this many workers, if the listener has them. */
+        private static final int TASKS_PER_PARTITION = 4;
+
+        private final int turnsMax;
         private volatile long turnNs = TASK_NS;
 
+        Sizes(int workers) {
+            turnsMax = Progress.KEYS_MAX / Math.min(workers, TASKS_PER_PARTITION);
+        }
+
         int turnsMax() {
-            return (int) Math.max(1, Math.min(TURNS_MAX, TASK_NS / Math.max(1, turnNs)));
+            return (int) Math.max(1, Math.min(turnsMax, TASK_NS / Math.max(1, turnNs)));
         }
 
         private void onTurnsTook(long averageNs) {

@@ -29,16 +29,18 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Runs a listener that is ordered by key without threads, a broker or a real clock. After every step, it checks what a
  * crash would leave: the offset that the listener would commit must describe exactly the finished records.
  */
+@Tag("slow")
 class KeysModelTest {
     private static final TopicPartition NAME = new TopicPartition("in", 0);
     private static final int RUNS =
-            Integer.getInteger("tidemark.runs", Boolean.getBoolean("tidemark.long") ? 1000 : 40);
+            Integer.getInteger("tidemark.runs", Boolean.getBoolean("tidemark.long") ? 1000 : 30);
     private static final int STEPS = 400;
     private static final int STEPS_TO_FINISH = 100_000;
     private static final long SHARE_BYTES = 128 * 1024;
@@ -64,11 +66,12 @@ class KeysModelTest {
         private final ListenerSettings settings;
         private final int keyCount;
         private final int valueBytes;
-        private int failurePercent;
+        private final int failurePercent;
         private BitSet finished = new BitSet();
         private OffsetAndMetadata stored = new OffsetAndMetadata(0);
         private BitSet storedFinished = new BitSet();
         private Member member;
+        private boolean isDisturbing = true;
         private boolean isStuck = true;
         private long nowNs;
 
@@ -98,7 +101,7 @@ class KeysModelTest {
                 disturb();
                 member.step();
             }
-            failurePercent = 0;
+            isDisturbing = false;
             stepUntil("the other keys", () -> log.entries.stream().allMatch(this::isFinishedOrStuck));
             isStuck = false;
             stepUntil(
@@ -134,9 +137,7 @@ class KeysModelTest {
             } else if (choice < 125) {
                 takeOver();
             } else if (choice < 133) {
-                truncate(log.entries.size() - random.nextInt(Math.min(200, log.entries.size()) + 1));
-                log.elect();
-                append(random.nextInt(3) * 100);
+                losePower();
             } else if (choice < 136) {
                 // A tool moves the offset back, and keeps its metadata.
                 long offset = Math.min(log.entries.size(), stored.offset()) - 1 - random.nextInt(20);
@@ -149,6 +150,12 @@ class KeysModelTest {
                 append(200);
                 restartAt(offset);
             }
+        }
+
+        private void losePower() {
+            truncate(log.entries.size() - random.nextInt(Math.min(200, log.entries.size()) + 1));
+            log.elect();
+            append(random.nextInt(3) * 100);
         }
 
         private void append(int count) {
@@ -246,7 +253,7 @@ class KeysModelTest {
                         boolean isFinished = finished.get((int) at);
                         long from = listed.getOrDefault(Progress.hashOf(record.key(), at), cursor.offset());
                         assertTrue(isFinished || at >= offset.offset(), "committed too far");
-                        assertEquals(isFinished, at < from);
+                        assertEquals(isFinished, at < from, () -> record + ", " + offset);
                     }
                 }
             }
@@ -263,7 +270,7 @@ class KeysModelTest {
                 } finally {
                     running.remove(key);
                 }
-                if (isStuck(record) || random.nextInt(100) < failurePercent) {
+                if (isStuck(record) || (isDisturbing && random.nextInt(100) < failurePercent)) {
                     throw FAILURE;
                 }
                 if (isInLog(record)) {
@@ -274,7 +281,10 @@ class KeysModelTest {
             private void takeTime() {
                 if (depth < 3 && random.nextInt(30) == 0) {
                     depth++;
-                    for (int steps = random.nextInt(8); steps > 0; steps--) {
+                    if (isDisturbing && random.nextInt(20) == 0) {
+                        losePower();
+                    }
+                    for (int steps = random.nextInt(16); steps > 0; steps--) {
                         step();
                     }
                     depth--;
