@@ -120,7 +120,8 @@ class ListenerKeysProgressTest extends KeysCase {
         send(0, "fatal", "after");
         client.admin().alterConsumerGroupOffsets("g", Map.of(FIRST, new OffsetAndMetadata(0, "tidemark.listener:1:2")));
 
-        try (Listener unused = member(small).deadLetters("dead").start(this::handle)) {
+        Listener listener = member(small).deadLetters("dead").start(this::handle);
+        try (listener) {
             awaitHandled("after");
         }
         assertEquals(List.of("fatal"), values(read("dead")));
@@ -239,7 +240,8 @@ class ListenerKeysProgressTest extends KeysCase {
                 transactions.abortTransaction();
             }
         }
-        try (Listener unused = byKey().start(this::failOrFinish)) {
+        Listener listener = byKey().start(this::failOrFinish);
+        try (listener) {
             await("the cursor at the end", () -> commit().metadata().matches("tidemark.keys:1:20:.*:.{8}:.{8}"));
         }
 

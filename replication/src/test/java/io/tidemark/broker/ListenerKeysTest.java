@@ -53,11 +53,12 @@ class ListenerKeysTest extends KeysCase {
         CyclicBarrier all = new CyclicBarrier(8);
         IntStream.range(0, 80).forEach(i -> producer.send(IN.record(null, "job").withPartition(0)));
         ExecutorService unbounded = Executors.newCachedThreadPool();
-        try (Listener unused = byKey().executor(unbounded).start(message -> {
+        Listener listener = byKey().executor(unbounded).start(message -> {
             most.accumulateAndGet(running.incrementAndGet(), Math::max);
             all.await();
             running.decrementAndGet();
-        })) {
+        });
+        try (listener) {
             awaitCommitted(0, 80);
         } finally {
             unbounded.shutdown();

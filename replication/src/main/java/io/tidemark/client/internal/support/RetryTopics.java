@@ -28,7 +28,7 @@ public final class RetryTopics {
         /** Returns true if the listener has moved the consumer, and the reset policy must not. Called during a poll. */
         boolean onOutOfRange(OffsetOutOfRangeException failure);
 
-        /** Returns whether the listener may drop delivered records, and continue to read before it fetches them again. */
+        /** Returns whether the listener may drop delivered records, and read on before it fetches them again. */
         boolean forgetsRecords();
     }
 
