@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -92,8 +93,25 @@ class ListenerKeysProgressTest extends KeysCase {
         assertEquals(210, finished.get());
     }
 
+    // The second kill counts against all running records. They must still not run one at a time.
     @Test
-    void shouldMakeOnlyTheFatalRecordADeadLetter() {
+    void shouldRunTheKeysTogetherAfterTwoKills() {
+        sendKeys(1, 0, keys(4));
+        for (int start = 0; start < 3; start++) {
+            Client process = newProcess();
+            CountDownLatch running = new CountDownLatch(4);
+            member(process).attempts(3).deadLetters("dead").start(message -> {
+                running.countDown();
+                release.get();
+            });
+            await("four running handlers", () -> running.getCount() == 0);
+            kill(process);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void shouldMakeOnlyTheFatalRecordADeadLetter(int attempts) {
         sendKeys(3, 0, keys(6));
         send(0, "fatal", "after");
         sendKeys(3, 0, keys(6));
@@ -101,7 +119,7 @@ class ListenerKeysProgressTest extends KeysCase {
         while (committed(0) < 38) {
             Client process = newProcess();
             AtomicBoolean isKilled = new AtomicBoolean();
-            member(process).attempts(2).deadLetters("dead").start(message -> {
+            member(process).attempts(attempts).deadLetters("dead").start(message -> {
                 if (message.value().equals("fatal")) {
                     kill(process);
                     isKilled.set(true);
@@ -109,7 +127,7 @@ class ListenerKeysProgressTest extends KeysCase {
             });
             await("a crash or the end", () -> isKilled.get() || committed(0) == 38);
             crashes += isKilled.get() ? 1 : 0;
-            assertTrue(crashes <= 3, "two attempts, and one crash to begin the search");
+            assertTrue(crashes <= attempts + 1, "the attempts, and one crash to begin the search");
         }
 
         assertEquals(List.of("fatal"), values(read("dead")));

@@ -42,6 +42,7 @@ final class Backlogs implements RecordHandler {
     private final ListenerReport report;
     private final Function<String, @Nullable TopicDescription> topics;
     private final WorkerTasks tasks;
+    private final long excessBytesMax;
 
     /** Also has revoked partitions, whose abandoned turn must end before they get another. */
     private final Map<TopicPartition, Backlog> known = new HashMap<>();
@@ -70,7 +71,12 @@ final class Backlogs implements RecordHandler {
 
     private long failingKeys;
 
-    Backlogs(Turn.Context context, ListenerReport report, Function<String, @Nullable TopicDescription> topics) {
+    Backlogs(
+            Turn.Context context,
+            ListenerReport report,
+            Function<String, @Nullable TopicDescription> topics,
+            long heapBytes) {
+        this.excessBytesMax = context.settings().isOrderedByKey() ? heapBytes / 4 : Long.MAX_VALUE;
         this.context = context;
         this.report = report;
         this.topics = topics;
@@ -178,9 +184,12 @@ final class Backlogs implements RecordHandler {
         get(new TopicPartition(topic, partition)).ordering().onMarker();
     }
 
-    /** A worker that would be idle may have one record above the share, so that large records stop no other worker. */
+    /**
+     * A worker that would be idle may have one record above the share, so that large records stop no other worker. By
+     * key, those records get at most a quarter of the heap: 64 workers with 2 MiB each would fill one of 128 MiB.
+     */
     boolean isFull() {
-        return usedBytes >= shareBytes && busy >= tasks.threadsMax();
+        return usedBytes >= shareBytes && busy >= (usedBytes - shareBytes < excessBytesMax ? tasks.threadsMax() : 1);
     }
 
     /** A turn of a backlog has taken this long. */

@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>If the partition is ordered by key, every step has one record and runs beside those of other keys. While keys are
- * open, the {@link Progress} holds the mark, with the crashes of each key.
+ * open, the {@link Progress} holds the mark, with the crashes of each key. A crash then counts against all running
+ * records, and isolating 64 records of 1 s would stop the client for a minute. So if they have the attempts for it,
+ * they run together once more, and are isolated only after a further crash.
  */
 final class CrashSearch {
     private static final String PREFIX = "tidemark.listener:";
@@ -108,8 +110,15 @@ final class CrashSearch {
         final int times = crashesAt(offset);
         final Throwable error = new IllegalStateException("the process ended or lost its partition during an attempt:"
                 + " times=" + times + "; look for the cause in its log, such as a lack of memory");
-        final int attempts = settings.attempts() + settings.delaysMs().size();
-        return Retry.of(offset, times, error, times >= Math.max(2, attempts), nowNs);
+        return Retry.of(offset, times, error, times >= crashesMax(), nowNs);
+    }
+
+    private int crashesMax() {
+        return Math.max(2, settings.attempts() + settings.delaysMs().size());
+    }
+
+    boolean needsIsolation(long offset) {
+        return crashesAt(offset) >= (settings.isOrderedByKey() && crashesMax() > 2 ? 2 : 1);
     }
 
     private boolean isStep(long offset) {
@@ -138,7 +147,8 @@ final class CrashSearch {
         }
         stepsLeft -= stepsLeft > 0 && !isAmongFirst(first, nowNs) ? 1 : 0;
         final int count = first == last ? crashesAt(first) + 1 : 0;
-        return new Mark(Positions.with(start, PREFIX + (last + 1) + ":" + count), true, count > 1);
+        return new Mark(
+                Positions.with(start, PREFIX + (last + 1) + ":" + count), true, count > 0 && needsIsolation(first));
     }
 
     void onMarkStored() {

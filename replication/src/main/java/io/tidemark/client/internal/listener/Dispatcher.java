@@ -77,7 +77,8 @@ final class Dispatcher implements RetryTopics.Watcher {
         this.retries = new RetryTopic(admin, owner.clocks(), settings, waiting);
         final Turn.Context context =
                 new Turn.Context(settings, handling, outputs, deadLetters, retries, clock, this::signal);
-        this.backlogs = new Backlogs(context, report, owner::topic);
+        this.backlogs =
+                new Backlogs(context, report, owner::topic, Runtime.getRuntime().maxMemory());
         this.scheduler = new Scheduler(backlogs, context, executor, commits, owner.isolation());
         this.consumer = owner.client().consumer(settings.consumer());
     }

@@ -115,7 +115,8 @@ final class ListenerReport {
                 ? position(name) + ", offset=" + retry.offset() + ", attempts=" + retry.attempts()
                 : record(failed, retry) + traceId(failed);
         if (retry.outages() > 0) {
-            warn("the listener cannot finish a record, and keeps trying", details, retry.error(), nowNs);
+            final String scope = settings.isOrderedByKey() ? "; only its key waits" : "";
+            warn("the listener cannot finish a record, and keeps trying", details + scope, retry.error(), nowNs);
         } else if (isStuck) {
             final String advice = "; fix the handler, or give the listener a topic for dead letters";
             warn(waiter() + " is stuck at a record that keeps failing", details + advice, retry.error(), nowNs);

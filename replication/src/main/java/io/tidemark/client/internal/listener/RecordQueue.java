@@ -141,7 +141,7 @@ final class RecordQueue {
 
     /** Returns whether the next turn must run in {@link Isolation}. */
     boolean isSuspect(CrashSearch search) {
-        return !records.isEmpty() && !isDead() && search.crashesAt(nextOffset()) > 0;
+        return !records.isEmpty() && !isDead() && search.needsIsolation(nextOffset());
     }
 
     private boolean isDead() {

@@ -57,7 +57,7 @@ class DelaysTest {
         Handling<String> handling = new Handling<>(ValueCodec.utf8(), handler, null, new AtomicBoolean());
         Turn.Context context = new Turn.Context(SETTINGS, handling, null, null, retries, () -> 0, () -> {});
         ListenerReport report = new ListenerReport(SETTINGS, 0);
-        Backlogs backlogs = new Backlogs(context, report, topic -> null);
+        Backlogs backlogs = new Backlogs(context, report, topic -> null, 0);
         Consumer idle = (Consumer) Proxy.newProxyInstance(
                 Consumer.class.getClassLoader(),
                 new Class<?>[] {Consumer.class},

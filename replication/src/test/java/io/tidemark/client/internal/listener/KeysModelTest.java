@@ -44,6 +44,7 @@ class KeysModelTest {
     private static final int STEPS = 400;
     private static final int STEPS_TO_FINISH = 100_000;
     private static final long SHARE_BYTES = 128 * 1024;
+    private static final long HEAP_BYTES = 1024 * 1024;
     private static final int VALUE_BYTES_MAX = 40_000;
     private static final String STUCK_KEY = "0";
     private static final IOException FAILURE = new IOException("injected");
@@ -205,7 +206,8 @@ class KeysModelTest {
                 Turn.Context context = new Turn.Context(settings, handling, null, null, retries, () -> nowNs, () -> {});
                 // With this time, the limit on warnings never ends.
                 ListenerReport report = new ListenerReport(settings, Long.MAX_VALUE / 2);
-                backlogs = new Backlogs(context, report, topic -> new TopicDescription(topic, log.topicId, List.of()));
+                backlogs = new Backlogs(
+                        context, report, topic -> new TopicDescription(topic, log.topicId, List.of()), HEAP_BYTES);
                 scheduler = new Scheduler(backlogs, context, tasks::add, null, new Isolation(timeNs -> false));
                 backlogs.assign(reader.consumer, List.of(NAME));
                 backlogs.limit(SHARE_BYTES, nowNs);
@@ -225,7 +227,9 @@ class KeysModelTest {
                 if (violation != null) {
                     throw new AssertionError(violation);
                 }
-                long bytesMax = SHARE_BYTES + (settings.workers() + 2L) * (valueBytes + 200);
+                long recordBytes = valueBytes + 200;
+                long bytesMax =
+                        SHARE_BYTES + Math.min(HEAP_BYTES / 4, settings.workers() * recordBytes) + 2 * recordBytes;
                 assertTrue(backlogs.assigned().get(0).ordering().bytes() <= bytesMax, "too much memory");
                 commit();
             }
