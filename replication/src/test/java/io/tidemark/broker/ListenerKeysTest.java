@@ -24,6 +24,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,6 +91,21 @@ class ListenerKeysTest extends KeysCase {
         awaitCommitted(0, 1800);
         assertEquals(1800, finished.get());
         assertTrue(metric("listener.records.reread") > 0);
+    }
+
+    // Each of 20 keys has 100 records in a row. Together they are eight times the memory.
+    @Test
+    void shouldReachAndFinishKeysWhoseRecordsComeInRuns() {
+        Stream.of(keys(20)).forEach(key -> sendKeys(100, 1000, key));
+        byKey().workers(32).start(message -> {
+            release.get();
+            finish(message);
+        });
+        await("the cursor at the end", () -> commit().metadata().startsWith("tidemark.keys:1:2000:"));
+
+        release.complete(true);
+        awaitCommitted(0, 2000);
+        assertEquals(2000, finished.get());
     }
 
     // The fast records make the listener give each worker many keys in a row.

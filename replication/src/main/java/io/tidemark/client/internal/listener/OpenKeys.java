@@ -31,6 +31,9 @@ final class OpenKeys {
     /** Fast handlers free the memory within this time, so that their records are read only once. */
     static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** After a wait in vain, keys forget at once for this long. Otherwise 50 slow keys would stop the cursor for 5 s. */
+    private static final long IMPATIENCE_NS = TimeUnit.SECONDS.toNanos(1);
+
     /** Compares by difference, because times may wrap. */
     private static final Comparator<OpenKey> BY_RANK = (one, other) -> Long.signum(one.rank - other.rank);
 
@@ -59,7 +62,10 @@ final class OpenKeys {
     /** Set at the limit, and cleared at half of it. No key gets a record from the cursor in between. */
     private boolean isCrowded;
 
-    private long crowdedSinceNs;
+    /** When the last wait for the handlers ends or has ended. */
+    private long patienceEndNs;
+
+    private boolean hasWaitedInVain;
 
     OpenKeys(Supplier<RecordQueue> newQueue, CrashSearch search) {
         this.newQueue = newQueue;
@@ -112,8 +118,12 @@ final class OpenKeys {
         return idleBytesMax;
     }
 
+    long freeBytes() {
+        return idleBytesMax - idleBytes;
+    }
+
     boolean hasRoom() {
-        return idleBytes < idleBytesMax;
+        return freeBytes() > 0;
     }
 
     /** Returns whether the cursor must wait before it gives a key a further record. */
@@ -227,9 +237,11 @@ final class OpenKeys {
         idleBytesMax = bytesMax;
         if (!isCrowded && !hasRoom()) {
             isCrowded = true;
-            crowdedSinceNs = nowNs;
+            hasWaitedInVain &= nowNs - patienceEndNs < IMPATIENCE_NS;
+            patienceEndNs = hasWaitedInVain ? patienceEndNs : nowNs + PATIENCE_NS;
         }
-        while (isCrowded && idleBytes > bytesMax / 2 && nowNs - crowdedSinceNs >= PATIENCE_NS) {
+        while (isCrowded && idleBytes > bytesMax / 2 && Deadlines.passed(nowNs, patienceEndNs)) {
+            hasWaitedInVain = true;
             final OpenKey largest = open.values().stream()
                     .filter(key -> key.queue.size() > recordsNeeded(key, nowNs))
                     .max(Comparator.comparingLong(key -> key.idleBytes))

@@ -16,7 +16,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the records that open keys have forgotten, or that a former owner of the partition has left unfinished. A
  * <em>scan</em> moves the consumer back for one key, refills each key whose missing records it meets, and returns to
- * the new records. Those then get as much time as the scan has taken. Dispatcher's thread only.
+ * the new records. Those then get as much time as the scans have taken. Dispatcher's thread only.
+ *
+ * <p>A scan gives each key an even share of the memory. That is too little if the keys come in runs, as in an import
+ * that is sorted by customer: with 40 keys, each seek would yield some 10 KiB. So while a scan keeps much of what it
+ * reads, a key may also take a part of the free memory.
  */
 final class Scans {
     /** A scan for a key with few records ends after reading this much, so that new records do not wait long. */
@@ -28,8 +32,11 @@ final class Scans {
     /** A scan that gets nothing for this long ends. Only the read of new records reveals that the log is shorter. */
     private static final long SILENCE_NS = TimeUnit.SECONDS.toNanos(5);
 
-    /** The least time between scans, because each seek abandons a request that may wait at the leader. */
+    /** The least time between series of scans, because each seek abandons a request that may wait at the leader. */
     private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** If there were no new records at the last look, scans follow each other for this long before the next. */
+    private static final long SERIES_NS = TimeUnit.MILLISECONDS.toNanos(25);
 
     private static final Comparator<OpenKey> IN_ROTATION = Comparator.<OpenKey>comparingLong(key -> key.lastScan)
             .thenComparingLong(key -> Objects.requireNonNull(key.missingFrom).offset());
@@ -42,6 +49,10 @@ final class Scans {
     private @Nullable Consumer consumer;
     private long count;
     private long nextScanNs;
+
+    // Since the new records last had their time.
+    private long spentNs;
+    private boolean hasSeenNew;
 
     /** Whether a scan has found the log changed, and the read of new records has yet to tell from which offset on. */
     private boolean expectsLoss;
@@ -57,6 +68,7 @@ final class Scans {
     private long movedNs;
     private long lastOffset;
     private long readBytes;
+    private long keptBytes;
     private long refillBytes;
 
     Scans(TopicPartition name, Turn.Context context, ListenerReport report, OpenKeys keys, Cursor cursor) {
@@ -86,6 +98,7 @@ final class Scans {
     }
 
     void onNewRecord() {
+        hasSeenNew = true;
         expectsLoss = false;
     }
 
@@ -128,7 +141,11 @@ final class Scans {
         if (queue.retry() != null) {
             return queue.isEmpty() && queue.turn() == null;
         }
-        return queue.isEmpty() || queue.idleBytes() < refillBytes;
+        // A quarter stays free, so that a refill makes no key forget records.
+        final long freeBytes = keys.freeBytes() - keys.idleBytesMax() / 4;
+        return queue.isEmpty()
+                || queue.idleBytes() < refillBytes
+                || (2 * keptBytes >= readBytes && queue.idleBytes() < freeBytes / 3);
     }
 
     private void begin(OpenKey key, long nowNs) {
@@ -142,6 +159,7 @@ final class Scans {
         startNs = nowNs;
         movedNs = nowNs;
         readBytes = 0;
+        keptBytes = 0;
         refillBytes = keys.idleBytesMax() / 2 / keys.missing().size();
         for (OpenKey other : keys.missing()) {
             // A key must stay missing while its turn has lost records, whose end would drop new ones too.
@@ -172,6 +190,7 @@ final class Scans {
         offset = record.offset() + 1;
         epoch = record.leaderEpoch();
         readBytes += RECORD_BYTES + record.keyLength() + record.valueLength();
+        keptBytes += bytes;
         report.onReread();
         if (isOver(nowNs)) {
             end(nowNs);
@@ -225,8 +244,9 @@ final class Scans {
             abort(nowNs);
             return true;
         }
-        if (context.settings().consumer().autoOffsetReset() == OffsetReset.LATEST) {
-            // A reset to the end would also skip the retained records of every key in the scan.
+        final OffsetReset policy = context.settings().consumer().autoOffsetReset();
+        if (policy == OffsetReset.EARLIEST || policy == OffsetReset.LATEST) {
+            // The consumer's reset to the end would also skip the retained records of every key in the scan.
             report.onDeleted(name, offset, failure.logStartOffset());
             consumer().seek(name, failure.logStartOffset());
             return true;
@@ -252,7 +272,14 @@ final class Scans {
             keys.update(key, nowNs);
         }
         first = null;
-        nextScanNs = nowNs + Math.max(PAUSE_NS, nowNs - startNs);
+        spentNs += nowNs - startNs;
+        nextScanNs = nowNs;
+        if (hasSeenNew || spentNs >= SERIES_NS) {
+            // The last scan's time suffices for a round trip to the leader.
+            nextScanNs += Math.max(PAUSE_NS, hasSeenNew ? spentNs : nowNs - startNs);
+            spentNs = 0;
+            hasSeenNew = false;
+        }
         // With the epoch, the leader tells the consumer if the log has lost records below this position.
         consumer().seek(name, cursor.end());
     }
