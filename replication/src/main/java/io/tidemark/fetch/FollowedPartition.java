@@ -31,7 +31,7 @@ public final class FollowedPartition {
     long reportedLogStart;
     long leaderTombstoneLimit;
     boolean backingOff;
-    /** Whether the fetcher lists the partition, which it still does for a moment after a new epoch ended the backoff. */
+    /** Whether the fetcher lists the partition, as it still does just after a new epoch has ended the backoff. */
     boolean isListedForBackOff;
     /** The last backoff, or 0 if there was none in this epoch since the last append. */
     long backOffNs;

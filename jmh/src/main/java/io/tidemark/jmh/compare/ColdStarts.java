@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.agrona.IoUtil;
 
-/** Runs a new JVM for each system in turns. {@link ColdStart} has a round before, to load the jars into the page cache. */
+/** Runs a new JVM for each system in turns. {@link ColdStart} has a round before, to fill the page cache. */
 final class ColdStarts {
     private ColdStarts() {}
 

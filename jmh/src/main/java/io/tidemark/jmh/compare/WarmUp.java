@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decides when a cluster has run a load for long enough. One sample with idle compilers does not show that, because they
- * also pause while the methods that they will compile next collect calls.
+ * Decides when a cluster has run a load for long enough. One sample with idle compilers does not show that, because
+ * they also pause while the methods that they will compile next collect calls.
  */
 final class WarmUp {
     private static final int WINDOW = 3;

@@ -85,7 +85,7 @@ final class FetchState implements ClientSession.State {
     }
 
     /**
-     * Returns whether a Fetch may stop waiting for the sake of the request behind it. Without a limit, two idle consumers
+     * Returns whether a Fetch may stop waiting for the request behind it. Without a limit, two idle consumers
      * on one connection would end each other's waits, thousands of times a second.
      */
     boolean tryEndEarly() {

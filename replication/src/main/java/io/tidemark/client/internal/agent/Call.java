@@ -55,7 +55,7 @@ public abstract class Call<T> implements ReplyHandler {
         return false;
     }
 
-    /** Returns the next backoff. The first is short, because a new leader or coordinator is ready within milliseconds. */
+    /** Returns the next backoff. The first is short, because a new leader or coordinator is soon ready. */
     protected long nextPauseNs() {
         pauseNs = Math.min(PAUSE_MAX_NS, Math.max(PAUSE_MIN_NS, 2 * pauseNs));
         return pauseNs;
