@@ -308,7 +308,7 @@ final class KeyOrdering implements Ordering {
             scans.tick(hasEnoughWaiting(limits.bytesMax()), nowNs);
         }
         openKeys = keys.size();
-        reportBlocked(isBlocked && (!mayFail() || 2 * keys.failing() > keys.size()));
+        reportBlocked(isBlocked && (!mayFail() || 2 * keys.failing() > keys.size()), nowNs);
     }
 
     private void freeStalled(boolean isBlocked, long nowNs) {
@@ -319,11 +319,11 @@ final class KeyOrdering implements Ordering {
         }
     }
 
-    private void reportBlocked(boolean isBlocked) {
+    private void reportBlocked(boolean isBlocked, long nowNs) {
         if (!isBlocked) {
             keysFailure = null;
         } else if (keysFailure == null) {
-            keysFailure = report.onTooManyKeys(name, keys.failing());
+            keysFailure = report.onTooManyKeys(name, keys.failing(), nowNs);
         }
     }
 

@@ -73,10 +73,12 @@ final class ListenerReport {
     private volatile boolean hasEnded;
     private long periodEndNs;
     private long lines;
+    private long keysWarningNs;
 
     ListenerReport(ListenerSettings settings, long nowNs) {
         this.settings = settings;
         this.periodEndNs = nowNs;
+        this.keysWarningNs = nowNs;
     }
 
     void isMember(boolean value) {
@@ -160,12 +162,15 @@ final class ListenerReport {
     }
 
     /** Returns the error for the status. */
-    Throwable onTooManyKeys(TopicPartition name, int failing) {
+    Throwable onTooManyKeys(TopicPartition name, int failing, long nowNs) {
         final String what = "a whole partition waits, because too many of its keys are failing";
         final String details = position(name) + ", keys=" + failing
                 + "; it continues when the handler succeeds or a record becomes a dead letter";
-        // Never omitted, because those keys have used up the lines.
-        LOG.warn("{}: {}{}", what, settings.describe(), details);
+        // It has a limit of its own, because those keys have used up the other lines.
+        if (Deadlines.passed(nowNs, keysWarningNs)) {
+            keysWarningNs = nowNs + PERIOD_NS;
+            LOG.warn("{}: {}{}", what, settings.describe(), details);
+        }
         return new IllegalStateException(what + ": " + settings.describe() + details);
     }
 

@@ -219,13 +219,11 @@ final class Scans {
 
     /** Markers, aborted records and compaction can take the consumer to the cursor without a record. */
     private void follow(long nowNs) {
-        if (offset == lastOffset && nowNs - movedNs >= PAUSE_NS) {
-            final OffsetAndMetadata position =
-                    consumer().groupPositions().offsets().get(name);
-            if (position != null && position.offset() > offset) {
-                offset = position.offset();
-                epoch = position.leaderEpoch();
-            }
+        // It does not block, because no reset makes the consumer look up an offset during a scan.
+        final OffsetAndMetadata position = consumer().positionWithEpoch(name);
+        if (position.offset() > offset) {
+            offset = position.offset();
+            epoch = position.leaderEpoch();
         }
         movedNs = offset == lastOffset ? movedNs : nowNs;
         lastOffset = offset;
@@ -245,7 +243,9 @@ final class Scans {
             return true;
         }
         final OffsetReset policy = context.settings().consumer().autoOffsetReset();
-        if (policy == OffsetReset.EARLIEST || policy == OffsetReset.LATEST) {
+        if (policy == OffsetReset.EARLIEST
+                || policy == OffsetReset.LATEST
+                || context.settings().holdsCopies()) {
             // The consumer's reset to the end would also skip the retained records of every key in the scan.
             report.onDeleted(name, offset, failure.logStartOffset());
             consumer().seek(name, failure.logStartOffset());
