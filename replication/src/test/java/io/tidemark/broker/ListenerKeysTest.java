@@ -191,12 +191,14 @@ class ListenerKeysTest extends KeysCase {
         IntStream.range(0, 16 * 300)
                 .forEach(i -> producer.send(IN.record("k" + i, "").withPartition(i % 16)));
         producer.flush();
-        Listener listener = byKey().temporaryError(IOException.class).start(message -> {
-            throw new IOException("down");
-        });
+        Listener listener = byKey().workers(64)
+                .temporaryError(IOException.class)
+                .start(message -> {
+                    throw new IOException("down");
+                });
 
         await("waiting partitions", () -> listener.status().failures().size() == 2 * 16);
-        assertTrue(metric("listener.keys.failing") <= 2 * 256 + 3 * 8);
+        assertTrue(metric("listener.keys.failing") <= 2 * 256 + 2 * 64);
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.tidemark.log.TopicPartition;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,13 +32,14 @@ final class Backlog {
             TopicPartition name,
             Turn.Context shared,
             ListenerReport report,
-            Function<String, @Nullable TopicDescription> topics) {
+            Function<String, @Nullable TopicDescription> topics,
+            IntSupplier keysMax) {
         final Turn.Context context = shared.forPartition(name);
         this.name = name;
         this.holdsCopies = context.settings().holdsCopies();
         this.topics = topics;
         this.ordering = context.settings().isOrderedByKey()
-                ? new KeyOrdering(name, context, report, topics)
+                ? new KeyOrdering(name, context, report, topics, keysMax)
                 : new PartitionOrdering(name, context, report);
     }
 

@@ -69,7 +69,7 @@ final class Backlogs implements RecordHandler {
     /** The turns that are running or could begin. */
     private long busy;
 
-    private long failingKeys;
+    private int keysMax = Progress.KEYS_MAX;
 
     Backlogs(
             Turn.Context context,
@@ -106,7 +106,8 @@ final class Backlogs implements RecordHandler {
         owner.resume(partitions);
         consumer = owner;
         assigned = partitions.stream()
-                .map(name -> known.computeIfAbsent(name, key -> new Backlog(name, context, report, topics)))
+                .map(name ->
+                        known.computeIfAbsent(name, key -> new Backlog(name, context, report, topics, () -> keysMax)))
                 .toList();
         assigned.forEach(backlog -> backlog.onAssigned(owner));
         places.clear();
@@ -206,11 +207,11 @@ final class Backlogs implements RecordHandler {
         // Each worker can have a full backlog, and there is still room for the records of other partitions.
         final int parts = Math.min(assigned.size(), tasks.threadsMax()) + 1;
         partitionBytes = Math.max(PARTITION_BYTES_MIN, Math.min(PARTITION_BYTES_MAX, shareBytes / parts));
-        final Ordering.Limits limits = new Ordering.Limits(limitBytes(), usedBytes >= shareBytes, failingKeysMax());
+        final Ordering.Limits limits = new Ordering.Limits(limitBytes(), usedBytes >= shareBytes);
         long waitNs = Deadlines.FOREVER_NS;
         usedBytes = 0;
         busy = 0;
-        failingKeys = 0;
+        long failingKeys = 0;
         for (Backlog backlog : all) {
             final Ordering ordering = backlog.ordering();
             ordering.tidy(limits, nowNs);
@@ -219,6 +220,7 @@ final class Backlogs implements RecordHandler {
             failingKeys += ordering.failingKeys();
             waitNs = Math.min(waitNs, ordering.waitNs(nowNs));
         }
+        keysMax = keysMax(failingKeys);
         final long limitBytes = limitBytes();
         for (Backlog backlog : all) {
             backlog.limit(limitBytes, nowNs);
@@ -235,9 +237,10 @@ final class Backlogs implements RecordHandler {
     }
 
     /** In an outage, 256 errors for each of 100 partitions would take 100 MiB. So they get as much as the records. */
-    private int failingKeysMax() {
+    private int keysMax(long failingKeys) {
         final long allowed = Math.max(Progress.KEYS_MAX, shareBytes / FAILURE_BYTES);
-        return (int) (failingKeys < allowed ? Progress.KEYS_MAX : Math.max(1, allowed / Math.max(1, assigned.size())));
+        final long share = Math.max(1, allowed / Math.max(1, assigned.size()));
+        return (int) (failingKeys < allowed ? Progress.KEYS_MAX : Math.min(Progress.KEYS_MAX, share));
     }
 
     /** Commits these partitions at once. */

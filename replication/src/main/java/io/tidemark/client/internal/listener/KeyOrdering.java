@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,10 @@ final class KeyOrdering implements Ordering {
     private final ListenerSettings settings;
     private final ListenerReport report;
     private final Function<String, @Nullable TopicDescription> topics;
+
+    /** The most open keys, which is less than usual while the listener has too many that fail. */
+    private final IntSupplier keysMax;
+
     private final Cursor cursor = new Cursor();
     private final OpenKeys keys;
     private final Scans scans;
@@ -50,7 +55,6 @@ final class KeyOrdering implements Ordering {
     /** Where the retry topic continues after a loss, once the copies in memory are finished. */
     private @Nullable OffsetAndMetadata pendingLoss;
 
-    private int failingKeysMax = Progress.KEYS_MAX;
     private boolean lastWasRetry;
     private long movedNs;
 
@@ -70,12 +74,14 @@ final class KeyOrdering implements Ordering {
             TopicPartition name,
             Turn.Context context,
             ListenerReport report,
-            Function<String, @Nullable TopicDescription> topics) {
+            Function<String, @Nullable TopicDescription> topics,
+            IntSupplier keysMax) {
         this.name = name;
         this.context = context;
         this.settings = context.settings();
         this.report = report;
         this.topics = topics;
+        this.keysMax = keysMax;
         this.keys = new OpenKeys(() -> new RecordQueue(name, context, report), CrashSearch.none(settings));
         this.scans = new Scans(name, context, report, keys, cursor);
     }
@@ -223,11 +229,11 @@ final class KeyOrdering implements Ordering {
     }
 
     private boolean mayOpenKey() {
-        return keys.size() < Progress.KEYS_MAX && mayFail();
+        return keys.size() < keysMax.getAsInt();
     }
 
     private boolean mayFail() {
-        return keys.failing() < failingKeysMax;
+        return keys.failing() < keysMax.getAsInt();
     }
 
     @Override
@@ -293,7 +299,6 @@ final class KeyOrdering implements Ordering {
 
     @Override
     public void tidy(Limits limits, long nowNs) {
-        failingKeysMax = limits.failingKeysMax();
         keys.limit(limits.bytesMax() / 2, nowNs);
         if (pendingLoss != null && !hasCopiesToFinish()) {
             dropLost(pendingLoss, nowNs);

@@ -30,9 +30,8 @@ interface Ordering {
      * What a partition may hold until the next step.
      *
      * @param isShort whether the listener has used up its memory, so that records which cannot run must be freed
-     * @param failingKeysMax with this many failing keys, the partition only retries those
      */
-    record Limits(long bytesMax, boolean isShort, int failingKeysMax) {}
+    record Limits(long bytesMax, boolean isShort) {}
 
     /** The consumer has resumed the partition, and will read from its committed offset. */
     void onAssigned(Consumer consumer);
