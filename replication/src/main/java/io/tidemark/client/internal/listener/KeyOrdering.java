@@ -310,7 +310,7 @@ final class KeyOrdering implements Ordering {
             if (limits.isShort()) {
                 freeStalled(isBlocked, nowNs);
             }
-            scans.tick(hasEnoughWaiting(limits.bytesMax()), nowNs);
+            scans.tick(hasEnoughWaiting(limits.bytesMax()), limits.isShort(), nowNs);
         }
         openKeys = keys.size();
         reportBlocked(isBlocked && (!mayFail() || 2 * keys.failing() > keys.size()), nowNs);

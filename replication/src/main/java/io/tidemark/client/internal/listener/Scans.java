@@ -119,9 +119,16 @@ final class Scans {
         return leftNs > 0 && !keys.missing().isEmpty() ? leftNs : Deadlines.FOREVER_NS;
     }
 
-    /** Begins or ends a scan. While enough new records wait, a scan takes no time from them. */
-    void tick(boolean hasEnoughWaiting, long nowNs) {
+    /**
+     * Begins or ends a scan.
+     *
+     * @param hasEnoughWaiting whether so many new records wait that a scan takes no time from them
+     * @param isShort whether the listener polls little for lack of memory. A scan's reply may then wait long behind
+     *     those of other partitions, and a new seek would put it at the end again
+     */
+    void tick(boolean hasEnoughWaiting, boolean isShort, long nowNs) {
         if (first != null) {
+            movedNs = isShort ? nowNs : movedNs;
             follow(nowNs);
         } else if (!keys.missing().isEmpty()
                 && (Deadlines.passed(nowNs, nextScanNs) || (hasEnoughWaiting && !expectsLoss))) {
