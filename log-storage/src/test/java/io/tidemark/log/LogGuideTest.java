@@ -38,7 +38,8 @@ class LogGuideTest {
         assertEquals("sent 0 two pears\n", run("Outbox", outbox.toString()));
         assertEquals("sent 1 two pears\n", run("Outbox", outbox.toString()));
         try (Log log = Log.open(outbox)) {
-            assertEquals(2, log.logStartOffset());
+            // The first call of each run deletes what the run before it has delivered.
+            assertEquals(1, log.logStartOffset());
         }
     }
 

@@ -9,6 +9,7 @@ import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.io.CountingFileSystem;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.io.fake.MemoryFileSystem;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
@@ -64,6 +65,33 @@ class LogPositionsTest {
             assertEquals(OptionalLong.of(2), positions.committed("mailer"));
         }
         assertThrows(IllegalStateException.class, () -> positions.commit("mailer", 0));
+    }
+
+    @Test
+    void shouldTakeOneFsyncToAddTwoToCommitAndFourToDelete() {
+        final FaultyFileSystem disk = new FaultyFileSystem(new MemoryFileSystem(SMALL.segmentBytes()));
+        final LogStore store = LogStore.open(Path.of("/queue"), LogStoreConfig.defaults(), disk, () -> 0, () -> 0);
+        try (Log log = StandaloneLogs.open(store, SMALL, false)) {
+            final List<Runnable> step = List.of(
+                    () -> {
+                        append(log, 1);
+                        log.flush();
+                    },
+                    () -> log.positions().commit("relay", log.logEndOffset()),
+                    log.positions()::deleteConsumedRecords,
+                    log.positions()::deleteConsumedRecords);
+            step.forEach(Runnable::run);
+            assertEquals(
+                    List.of(1L, 2L, 4L, 0L),
+                    step.stream().map(part -> fsyncsOf(part, disk)).toList());
+            assertEquals(2, log.logStartOffset());
+        }
+    }
+
+    private static long fsyncsOf(Runnable action, FaultyFileSystem disk) {
+        final long before = disk.calls(Call.FORCE) + disk.calls(Call.SYNC_DIRECTORY);
+        action.run();
+        return disk.calls(Call.FORCE) + disk.calls(Call.SYNC_DIRECTORY) - before;
     }
 
     @Test
