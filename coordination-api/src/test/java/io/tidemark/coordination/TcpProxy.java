@@ -4,6 +4,7 @@ import io.tidemark.coordination.fixture.LinkProxy;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -12,8 +13,10 @@ import org.jspecify.annotations.Nullable;
 public final class TcpProxy implements AutoCloseable {
     private final LinkProxy proxy;
     private final Gate requests = new RequestGate();
-    private final Gate replies = new Gate();
+    private final Gate replies = new ReplyGate();
     private final AtomicLong lostRequestBytes = new AtomicLong();
+    private final AtomicLong roundTrips = new AtomicLong();
+    private final AtomicBoolean hasRequest = new AtomicBoolean();
     private final AtomicReference<@Nullable Trigger> trigger = new AtomicReference<>();
     private volatile boolean refusing;
     private volatile boolean losingRequests;
@@ -73,6 +76,11 @@ public final class TcpProxy implements AutoCloseable {
         return lostRequestBytes.get();
     }
 
+    /** How often a reply has followed a request. It is exact while one connection is in use. */
+    public long roundTrips() {
+        return roundTrips.get();
+    }
+
     /** Clears all faults. Delayed traffic is delivered on connections that are still open. */
     public void heal() {
         refusing = false;
@@ -106,7 +114,18 @@ public final class TcpProxy implements AutoCloseable {
                 lostRequestBytes.addAndGet(bytes.remaining());
                 return false;
             }
+            hasRequest.set(true);
             return true;
+        }
+    }
+
+    private final class ReplyGate extends Gate {
+        @Override
+        public boolean passes(ByteBuffer bytes) throws IOException {
+            if (hasRequest.getAndSet(false)) {
+                roundTrips.incrementAndGet();
+            }
+            return super.passes(bytes);
         }
     }
 

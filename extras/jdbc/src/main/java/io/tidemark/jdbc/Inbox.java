@@ -146,9 +146,21 @@ public final class Inbox implements AutoCloseable {
      * @throws IllegalStateException if the connection commits automatically
      */
     public boolean add(Connection connection, String group, ConsumedRecord record) throws SQLException {
+        return addAll(connection, group, List.of(record))[0];
+    }
+
+    /**
+     * Like {@link #add} for each record in turn, with one round trip. Records with an id take up to five
+     * in a serializable transaction. Before the commit, call {@link #verify} for any one of the new records.
+     *
+     * @return for each record, whether it is new. If the list has a record twice, the second is not new
+     * @throws SQLRecoverableException if the insert fails, which is never a record's fault
+     * @throws IllegalStateException if the connection commits automatically
+     */
+    public boolean[] addAll(Connection connection, String group, List<ConsumedRecord> records) throws SQLException {
         Transaction.require(connection, "use the inbox");
         try {
-            return table.add(connection, group, record);
+            return table.add(connection, group, records);
         } catch (SQLException e) {
             String advice = "57014".equals(e.getSQLState())
                     ? "; if a frozen instance has this record in an open transaction, stop it or end its session"

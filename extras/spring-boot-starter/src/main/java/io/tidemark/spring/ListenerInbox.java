@@ -115,10 +115,14 @@ final class ListenerInbox implements AutoCloseable {
         private void handleNew(List<Message<Object>> messages, BatchHandler<Object> method) throws Exception {
             // The transaction releases it.
             Connection connection = DataSourceUtils.getConnection(database.source());
+            boolean[] isNew = inbox.addAll(
+                    connection,
+                    messages.get(0).group(),
+                    messages.stream().map(Message::record).toList());
             List<Message<Object>> added = new ArrayList<>();
-            for (Message<Object> message : messages) {
-                if (inbox.add(connection, message.group(), message.record())) {
-                    added.add(Inbox.withoutSends(message));
+            for (int i = 0; i < isNew.length; i++) {
+                if (isNew[i]) {
+                    added.add(Inbox.withoutSends(messages.get(i)));
                 }
             }
             if (!added.isEmpty()) {
