@@ -156,14 +156,27 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
             Listener.Builder<Object> builder =
                     handler.builder(client, new Codecs(beans, beans.getBeanClassLoader()), this::applyDefaults);
             String id = handler.id(name);
-            if (starts.put(id, () -> handler.start(builder)) != null) {
+            if (starts.put(id, () -> start(method, handler, builder)) != null) {
                 throw new IllegalArgumentException("another method has the same id: id=" + id);
             }
             return handler;
         } catch (IllegalArgumentException | BeanExpressionException | TypeMismatchException e) {
-            throw new InvalidPropertiesException("invalid @TidemarkListener: method="
-                    + method.getDeclaringClass().getName() + "." + method.getName() + "; " + e.getMessage());
+            throw invalid(method, e);
         }
+    }
+
+    /** Only the start shows whether the annotation conflicts with a bean with defaults. */
+    private static Listener start(Method method, ListenerMethod handler, Listener.Builder<Object> builder) {
+        try {
+            return handler.start(builder);
+        } catch (IllegalArgumentException e) {
+            throw invalid(method, e);
+        }
+    }
+
+    private static InvalidPropertiesException invalid(Method method, RuntimeException reason) {
+        return new InvalidPropertiesException("invalid @TidemarkListener: method="
+                + method.getDeclaringClass().getName() + "." + method.getName() + "; " + reason.getMessage());
     }
 
     private void applyDefaults(Listener.Builder<?> builder) {

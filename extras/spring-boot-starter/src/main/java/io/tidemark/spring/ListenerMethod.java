@@ -83,11 +83,23 @@ final class ListenerMethod {
         } else {
             this.batch = OptionalInt.empty();
         }
+        checkOrderedByKey();
         this.takesMessage = parameter.resolve() == Message.class;
         this.valueType = takesMessage ? parameter.getGeneric(0) : parameter;
         this.topic = text(annotation.topic());
         this.group = text(annotation.group());
         this.inbox = annotation.inbox() ? openInbox() : null;
+    }
+
+    /** The builder would reject these only at its start, when other methods of the application already run. */
+    private void checkOrderedByKey() {
+        if (annotation.orderedByKey() && annotation.transactional()) {
+            throw new IllegalArgumentException("orderedByKey cannot be combined with transactional, because a member"
+                    + " without it would repeat committed sends; remove one of the two");
+        } else if (annotation.orderedByKey() && batch.isPresent()) {
+            throw new IllegalArgumentException("orderedByKey cannot be combined with batches, because a batch would"
+                    + " have the records of only one key; take one record, or remove orderedByKey");
+        }
     }
 
     private ListenerInbox.Transactions openInbox() {
@@ -168,6 +180,9 @@ final class ListenerMethod {
         Listener.Builder<Object> builder = client.listen(Topic.of(topic, (ValueCodec<Object>) codec), group);
         defaults.accept(builder);
         ifSet(annotation.workers(), value -> builder.workers(Integer.parseInt(value)));
+        if (annotation.orderedByKey()) {
+            builder.orderedByKey();
+        }
         ifSet(annotation.attempts(), value -> builder.attempts(Integer.parseInt(value)));
         ifSet(annotation.backoff(), value -> builder.backoff(DurationStyle.detectAndParse(value)));
         ifSet(annotation.retryAfter(), value -> builder.retryAfter(delays(value)));

@@ -26,8 +26,15 @@ public @interface TidemarkListener {
     /** The consumer group. */
     String group();
 
-    /** How many partitions are handled at the same time. */
+    /** How many partitions, or keys with {@link #orderedByKey}, are handled at the same time. */
     String workers() default "";
+
+    /**
+     * Whether only the records of each key keep their order, so that the {@link #workers} share a partition. It cannot
+     * be combined with {@link #transactional} or a batch. Declare the errors of an outage as {@link #temporaryErrors},
+     * or many records use their attempts at once.
+     */
+    boolean orderedByKey() default false;
 
     /** How often a record is tried before it becomes a dead letter, or counts as stuck. */
     String attempts() default "";
