@@ -41,9 +41,9 @@ final class CompactedSamples {
         var key = MetadataKeys.partitionOf(state.key()).orElseThrow();
         String topic = cluster.store().text(MetadataKeys.topic(key.topic()).path());
         Matcher risks = RISKS.matcher(state.valueText());
-        if (!COMPACTED.matcher(topic).find()
-                || !SeenRecord.parse(state.valueText()).canSplit()
-                || !risks.find()) {
+        // The repair goes by the topic's min ISR if that is lower than the partition's.
+        boolean canSplit = SeenRecord.parse(state.valueText()).canSplit() || topic.contains("\"minIsr\":1,");
+        if (!COMPACTED.matcher(topic).find() || !canSplit || !risks.find()) {
             return false;
         }
         Map<Integer, Long> tails = new HashMap<>();
