@@ -80,9 +80,10 @@ final class Targets {
         }
     }
 
-    private void assignRanges(List<Slot> slots) {
-        record Layout(BitSet readers, int partitions) {}
+    /** Topics with the same layout stay co-partitioned. */
+    private record Layout(BitSet readers, int partitions) {}
 
+    private void assignRanges(List<Slot> slots) {
         boolean isSticky = shares.stream().allMatch(Targets::allowsStickyRanges);
         Map<String, List<Slot>> topics = slots.stream()
                 .collect(Collectors.groupingBy(slot -> slot.name.topic(), TreeMap::new, Collectors.toList()));

@@ -250,8 +250,12 @@ class ListenerKeysProgressTest extends KeysCase {
                 client.producer(ProducerConfig.builder().transactionalId("t").build())) {
             for (int round = 0; round < 4; round++) {
                 transactions.beginTransaction();
-                transactions.send(IN.record(STUCK, nextValue(STUCK, 0)).withPartition(0));
-                transactions.send(IN.record("other", nextValue("other", 0)).withPartition(0));
+                transactions
+                        .send(IN.record(STUCK, nextValue(STUCK, 0)).withPartition(0))
+                        .join();
+                transactions
+                        .send(IN.record("other", nextValue("other", 0)).withPartition(0))
+                        .join();
                 transactions.commitTransaction();
                 transactions.beginTransaction();
                 transactions.send(IN.record(STUCK, "aborted").withPartition(0)).join();

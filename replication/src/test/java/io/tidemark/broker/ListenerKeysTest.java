@@ -52,7 +52,8 @@ class ListenerKeysTest extends KeysCase {
         AtomicInteger running = new AtomicInteger();
         AtomicInteger most = new AtomicInteger();
         CyclicBarrier all = new CyclicBarrier(8);
-        IntStream.range(0, 80).forEach(i -> producer.send(IN.record(null, "job").withPartition(0)));
+        IntStream.range(0, 80)
+                .forEach(i -> producer.send(IN.record(null, "job").withPartition(0), (position, failure) -> {}));
         ExecutorService unbounded = Executors.newCachedThreadPool();
         Listener listener = byKey().executor(unbounded).start(message -> {
             most.accumulateAndGet(running.incrementAndGet(), Math::max);
@@ -189,7 +190,7 @@ class ListenerKeysTest extends KeysCase {
     void shouldBoundTheErrorsOfAllPartitions() {
         client.admin().addPartitions("in", 16);
         IntStream.range(0, 16 * 300)
-                .forEach(i -> producer.send(IN.record("k" + i, "").withPartition(i % 16)));
+                .forEach(i -> producer.send(IN.record("k" + i, "").withPartition(i % 16), (position, failure) -> {}));
         producer.flush();
         Listener listener = byKey().workers(64)
                 .temporaryError(IOException.class)

@@ -31,7 +31,7 @@ final class OpenKeys {
     /** Fast handlers free the memory within this time, so that their records are read only once. */
     static final long PATIENCE_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** After a wait in vain, keys forget at once for this long. Otherwise 50 slow keys would stop the cursor for 5 s. */
+    /** After a wait in vain, keys forget at once for this long. Otherwise 50 slow keys stop the cursor for 5 s. */
     private static final long IMPATIENCE_NS = TimeUnit.SECONDS.toNanos(1);
 
     /** Compares by difference, because times may wrap. */
