@@ -47,7 +47,6 @@ class KeysModelTest {
     private static final long HEAP_BYTES = 1024 * 1024;
     private static final int VALUE_BYTES_MAX = 40_000;
     private static final String STUCK_KEY = "0";
-    private static final IOException FAILURE = new IOException("injected");
 
     @Test
     void shouldHandleEachRecordOnceAndInItsKeysOrderThroughCrashesAndLosses() {
@@ -227,7 +226,7 @@ class KeysModelTest {
                 if (violation != null) {
                     throw new AssertionError(violation);
                 }
-                long recordBytes = valueBytes + 200;
+                long recordBytes = valueBytes + 200L;
                 long bytesMax =
                         SHARE_BYTES + Math.min(HEAP_BYTES / 4, settings.workers() * recordBytes) + 2 * recordBytes;
                 assertTrue(backlogs.assigned().get(0).ordering().bytes() <= bytesMax, "too much memory");
@@ -275,7 +274,7 @@ class KeysModelTest {
                     running.remove(key);
                 }
                 if (isStuck(record) || (isDisturbing && random.nextInt(100) < failurePercent)) {
-                    throw FAILURE;
+                    throw new IOException("injected");
                 }
                 if (isInLog(record)) {
                     finished.set((int) record.offset());
