@@ -14,6 +14,7 @@
   <properties>
     <aeron.version>1.51.0</aeron.version>
     <jraft.version>1.4.1</jraft.version>
+    <parallel-consumer.version>0.5.3.3</parallel-consumer.version>
     <!-- The version that JRaft uses, whose class path would otherwise have two. -->
     <rocksdb.version>8.8.1</rocksdb.version>
     <spring-kafka.version>4.2.0</spring-kafka.version>
@@ -196,6 +197,18 @@
       <groupId>io.aeron</groupId>
       <artifactId>aeron-all</artifactId>
       <version>${aeron.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.confluent.parallelconsumer</groupId>
+      <artifactId>parallel-consumer-core</artifactId>
+      <version>${parallel-consumer.version}</version>
       <scope>provided</scope>
       <exclusions>
         <exclusion>

@@ -73,6 +73,27 @@
       </dependencies>
     </profile>
     <profile>
+      <id>parallel-consumer</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-simple</artifactId>
+          <version>1.7.36</version>
+        </dependency>
+        <dependency>
+          <groupId>io.confluent.parallelconsumer</groupId>
+          <artifactId>parallel-consumer-core</artifactId>
+          <version>${peer.version}</version>
+        </dependency>
+        <!-- The library leaves Kafka's client to the application. This is the one that it was released with. -->
+        <dependency>
+          <groupId>org.apache.kafka</groupId>
+          <artifactId>kafka-clients</artifactId>
+          <version>3.9.1</version>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <id>jraft</id>
       <dependencies>
         <dependency>

@@ -10,6 +10,7 @@ import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -40,6 +41,7 @@ import org.openjdk.jmh.infra.Blackhole;
 @State(Scope.Thread)
 public class ListenerBenchmark {
     private static final long TOPIC_BYTES = 200_000_000;
+    private static final int KEYS = 10_000;
     private static final Duration WAIT = Duration.ofSeconds(60);
     private static final Topic<byte[]> TOPIC = Topic.of("read", ValueCodec.of(bytes -> bytes, bytes -> bytes));
 
@@ -50,6 +52,14 @@ public class ListenerBenchmark {
     /** Size of a record's value. */
     @Param({"100", "1024"})
     public int valueBytes;
+
+    /** Whether the listener orders by key. The records then have 10,000 keys in turn, and otherwise none. */
+    @Param({"false", "true"})
+    public boolean orderedByKey;
+
+    /** The listener's workers. Without {@link #orderedByKey}, the partition uses only one. */
+    @Param("1")
+    public int workers = 1;
 
     private BenchmarkCluster cluster;
     private long records;
@@ -87,7 +97,7 @@ public class ListenerBenchmark {
         private final CompletableFuture<Long> durationNs = new CompletableFuture<>();
         private final long lastOffset;
         private final Blackhole sink;
-        private long startNs;
+        private volatile long startNs;
 
         Pass(long records, Blackhole sink) {
             this.lastOffset = records - 1;
@@ -119,7 +129,8 @@ public class ListenerBenchmark {
         try (Producer producer = cluster.client()
                 .producer(ProducerConfig.builder().linger(Duration.ofSeconds(1)).build())) {
             for (long i = 0; i < records; i++) {
-                producer.send(TOPIC.name(), null, value, (position, failure) -> {});
+                byte[] key = orderedByKey ? Long.toString(i % KEYS).getBytes(StandardCharsets.UTF_8) : null;
+                producer.send(TOPIC.name(), key, value, (position, failure) -> {});
             }
         }
     }
@@ -159,8 +170,9 @@ public class ListenerBenchmark {
     }
 
     private long timeListener(Pass pass) throws Exception {
-        Listener listener = cluster.client()
-                .listen(TOPIC, "group-" + ++groups)
+        Listener.Builder<byte[]> builder =
+                cluster.client().listen(TOPIC, "group-" + ++groups).workers(workers);
+        Listener listener = (orderedByKey ? builder.orderedByKey() : builder)
                 .start(message -> pass.onRecord(message.record().offset(), message.value()));
         try (listener) {
             return pass.durationNs.get(WAIT.toSeconds(), TimeUnit.SECONDS);
