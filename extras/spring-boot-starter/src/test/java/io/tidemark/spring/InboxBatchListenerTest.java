@@ -38,7 +38,8 @@ class InboxBatchListenerTest extends DatabaseCase {
             Billing billing = context.getBean(Billing.class);
             context.stop();
             try (Producer producer = context.getBean(Client.class).producer()) {
-                sent.forEach(order -> producer.send(Topic.of("orders", ValueCodec.utf8()), "key", order));
+                sent.forEach(order -> producer.send(Topic.of("orders", ValueCodec.utf8()), "key", order)
+                        .join());
             }
             long before = proxy.roundTrips();
             context.start();
