@@ -75,6 +75,9 @@ final class CommitRules {
         // A stalled leader that has missed an unclean election still exposes the lost records.
         boolean leadsNow = leads && !model.isBeforeLoss(view.leaderEpoch());
         mirror.outdated = mirror.outdated && !leadsNow && !model.agrees(mirror, highWatermark);
+        if (mirror.outdated && mirror.role.equals("LEADER") && highWatermark > mirror.highWatermark) {
+            model.onLateCommit(mirror, highWatermark);
+        }
         if (highWatermark > model.committedEnd() && !mirror.outdated) {
             // The replica may have lost leadership during this step, or both gained and lost it.
             boolean hasLed = leads || mirror.role.equals("LEADER");

@@ -229,6 +229,16 @@ final class PartitionModel {
     }
 
     /**
+     * A stalled leader that has missed an unclean election commits by a fetch from before it. Those records are lost
+     * too, and a repair can bring them back.
+     */
+    void onLateCommit(Mirror leader, long toOffset) {
+        leader.batches.stream()
+                .filter(batch -> batch.next() > leader.highWatermark && batch.base() < toOffset)
+                .forEach(lostBatches::add);
+    }
+
+    /**
      * Returns whether a repair has brought back every record from the committed end up to an offset. A repair chooses
      * the log that loses the fewest records (R39), so it can undo an unclean election whose leader committed nothing.
      */
