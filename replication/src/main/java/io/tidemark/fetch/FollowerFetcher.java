@@ -152,6 +152,11 @@ public final class FollowerFetcher {
         }
     }
 
+    /** After an append, the next backoff is the shortest again. */
+    void resetBackOff(FollowedPartition partition) {
+        partition.backOffNs = 0;
+    }
+
     /** The first retry comes soon, because a follower often learns of a new topic or epoch just before its leader. */
     void backOff(FollowedPartition partition, long nowNs) {
         long maxNs = config.partitionBackOffNs();

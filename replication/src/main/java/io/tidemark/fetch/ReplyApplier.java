@@ -134,7 +134,7 @@ final class ReplyApplier {
                 fetcher.sink.onData(partition, buffer, index, p.payloadLength(), p.highWatermark(), p.logStartOffset());
         onPrefixConfirmed(partition, p);
         if (ok) {
-            partition.backOffNs = 0;
+            fetcher.resetBackOff(partition);
         }
         return ok;
     }

@@ -75,7 +75,7 @@ final class RangeTargets {
         }
     }
 
-    /** Fills the readers' shares in order, and sets the targets in all topics. */
+    /** Fills the readers' shares in order. */
     private void assignRest() {
         int next = 0;
         for (int number = 0; number < chosen.length; number++) {
@@ -85,10 +85,12 @@ final class RangeTargets {
                 }
                 choose(number, readers.get(next));
             }
-            for (List<Slot> topic : topics) {
-                topic.get(number).target = chosen[number];
-            }
         }
+    }
+
+    /** Returns the member for a partition number, after one of the two ways to assign. */
+    Share targetOf(int number) {
+        return Objects.requireNonNull(chosen[number]);
     }
 
     private boolean hasRoom(Share member) {

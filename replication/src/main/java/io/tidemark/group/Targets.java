@@ -97,6 +97,11 @@ final class Targets {
             } else {
                 ranges.assignConsecutively();
             }
+            for (List<Slot> topic : alike) {
+                for (int number = 0; number < topic.size(); number++) {
+                    topic.get(number).target = ranges.targetOf(number);
+                }
+            }
         });
     }
 

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.Consumer;
+import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.RecordView;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
@@ -9,6 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,9 +97,24 @@ final class Backlog {
         pause(true);
     }
 
-    @Nullable
-    TidemarkException readFailure() {
-        return readFailure;
+    /** Adds the oldest stuck or failed record, and what holds up the whole partition. Thread-safe. */
+    void addFailures(List<ListenerStatus.Failure> to, ListenerStatus.@Nullable Failure hung, long nowNs) {
+        final int partition = holdsCopies ? -1 : name.partition();
+        final ListenerStatus.Failure oldest = Stream.of(hung, ordering.failure(nowNs))
+                .filter(Objects::nonNull)
+                .min(ListenerReport.OLDEST_STUCK_FIRST)
+                .orElse(null);
+        final Throwable keysFailure = ordering.keysFailure();
+        final Throwable unreadable = readFailure;
+        if (oldest != null) {
+            to.add(oldest);
+        }
+        if (oldest != null && keysFailure != null) {
+            to.add(new ListenerStatus.Failure(partition, -1, 0, keysFailure, oldest.isStuck()));
+        }
+        if (unreadable != null) {
+            to.add(new ListenerStatus.Failure(partition, -1, 0, unreadable, true));
+        }
     }
 
     /** Returns whether only something from the consumer can give the partition work. Valid after {@link #limit}. */

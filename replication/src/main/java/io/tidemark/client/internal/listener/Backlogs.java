@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,6 +92,14 @@ final class Backlogs implements RecordHandler {
     /** Thread-safe. */
     WorkerTasks tasks() {
         return tasks;
+    }
+
+    /** Returns {@link Ordering#finishedBelow} for the partitions of the retry topic. Thread-safe. */
+    Map<TopicPartition, Long> finishedCopies() {
+        return assigned.stream()
+                .filter(Backlog::holdsCopies)
+                .collect(Collectors.toMap(
+                        Backlog::name, backlog -> backlog.ordering().finishedBelow()));
     }
 
     /** Returns the backlogs that may have work, by their place in the assignment. */

@@ -6,7 +6,10 @@ import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.text.LogText;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -82,11 +85,17 @@ final class ClientListener {
     ListenerStatus status() {
         final long nowNs = owner.clock().nanoTime();
         final List<Backlog> assigned = backlogs().assigned();
-        return report.status(
-                assigned,
-                backlogs().tasks().overdue(assigned, nowNs),
-                dispatcher.retries().denial(),
-                nowNs);
+        final Map<Backlog, ListenerStatus.Failure> hung =
+                new HashMap<>(backlogs().tasks().overdue(assigned, nowNs));
+        final List<ListenerStatus.Failure> failures = new ArrayList<>();
+        assigned.forEach(backlog -> backlog.addFailures(failures, hung.remove(backlog), nowNs));
+        failures.addAll(hung.values());
+        final List<Integer> partitions = assigned.stream()
+                .filter(backlog -> !backlog.holdsCopies())
+                .map(backlog -> backlog.name().partition())
+                .sorted()
+                .toList();
+        return report.status(partitions, failures, dispatcher.retries().denial(), nowNs);
     }
 
     long waiting() {
@@ -94,7 +103,15 @@ final class ClientListener {
     }
 
     void addMetrics(SnapshotBuilder snapshot) {
-        report.addMetrics(snapshot, status(), backlogs().assigned(), waiting());
+        report.addMetrics(snapshot, status(), waiting());
+        if (settings.isOrderedByKey()) {
+            final List<Ordering> all =
+                    backlogs().assigned().stream().map(Backlog::ordering).toList();
+            report.addKeyMetrics(
+                    snapshot,
+                    all.stream().mapToLong(Ordering::openKeys).sum(),
+                    all.stream().mapToLong(Ordering::failingKeys).sum());
+        }
     }
 
     void close() {

@@ -73,7 +73,7 @@ final class Dispatcher implements RetryTopics.Watcher {
                 owner.client()::consumer,
                 owner::epochBefore,
                 settings,
-                () -> backlogs().assigned());
+                () -> backlogs().finishedCopies());
         this.retries = new RetryTopic(admin, owner.clocks(), settings, waiting);
         final Turn.Context context =
                 new Turn.Context(settings, handling, outputs, deadLetters, retries, clock, this::signal);

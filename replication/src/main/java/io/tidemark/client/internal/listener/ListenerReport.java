@@ -15,10 +15,7 @@ import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.text.LogText;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -317,37 +314,20 @@ final class ListenerReport {
         return text.toString();
     }
 
+    /** Adds the failures of the whole listener to those of its partitions. */
     ListenerStatus status(
-            List<Backlog> assigned,
-            Map<Backlog, ListenerStatus.Failure> overdue,
+            List<Integer> partitions,
+            List<ListenerStatus.Failure> ofPartitions,
             @Nullable Throwable retryDenial,
             long nowNs) {
-        final List<ListenerStatus.Failure> current = new ArrayList<>();
-        final Map<Backlog, ListenerStatus.Failure> hung = new HashMap<>(overdue);
-        for (Backlog backlog : assigned) {
-            final int partition = backlog.holdsCopies() ? -1 : backlog.name().partition();
-            final ListenerStatus.Failure oldest = Stream.of(
-                            hung.remove(backlog), backlog.ordering().failure(nowNs))
-                    .filter(Objects::nonNull)
-                    .min(OLDEST_STUCK_FIRST)
-                    .orElse(null);
-            final Throwable keysFailure = backlog.ordering().keysFailure();
-            if (oldest != null) {
-                current.add(oldest);
-            }
-            if (oldest != null && keysFailure != null) {
-                current.add(new ListenerStatus.Failure(partition, -1, 0, keysFailure, oldest.isStuck()));
-            }
-            addFailure(current, partition, backlog.readFailure());
-        }
-        current.addAll(hung.values());
+        final List<ListenerStatus.Failure> current = new ArrayList<>(ofPartitions);
         final boolean isOver = hasEnded;
         final Seen seen = isOver ? null : currentPollFailure(nowNs);
         if (seen != null) {
             current.add(new ListenerStatus.Failure(-1, -1, 0, seen.error, seen.hasLasted()));
         }
-        addFailure(current, -1, isOver ? endFailure : commitFailure);
-        addFailure(current, -1, isOver ? null : retryDenial);
+        addFailure(current, isOver ? endFailure : commitFailure);
+        addFailure(current, isOver ? null : retryDenial);
         final ListenerStatus.State state;
         if (isOver) {
             state = endFailure == null ? ListenerStatus.State.CLOSED : ListenerStatus.State.FAILED;
@@ -360,41 +340,32 @@ final class ListenerReport {
                 settings.topic(),
                 settings.group(),
                 state,
-                assigned.stream()
-                        .filter(backlog -> !backlog.holdsCopies())
-                        .map(backlog -> backlog.name().partition())
-                        .sorted()
-                        .toList(),
+                partitions,
                 List.copyOf(current),
                 handled.get(),
                 deadLetters.get());
     }
 
-    private static void addFailure(List<ListenerStatus.Failure> list, int partition, @Nullable Throwable error) {
+    private static void addFailure(List<ListenerStatus.Failure> list, @Nullable Throwable error) {
         if (error != null) {
-            list.add(new ListenerStatus.Failure(partition, -1, 0, error, true));
+            list.add(new ListenerStatus.Failure(-1, -1, 0, error, true));
         }
     }
 
-    void addMetrics(SnapshotBuilder snapshot, ListenerStatus status, List<Backlog> assigned, long waiting) {
+    void addKeyMetrics(SnapshotBuilder snapshot, long openKeys, long failingKeys) {
+        final Object[] labels = {settings.group(), settings.topic()};
+        snapshot.add(MetricName.LISTENER_RECORDS_REREAD, reread.get(), labels);
+        snapshot.add(MetricName.LISTENER_KEYS_OPEN, openKeys, labels);
+        snapshot.add(MetricName.LISTENER_KEYS_FAILING, failingKeys, labels);
+    }
+
+    void addMetrics(SnapshotBuilder snapshot, ListenerStatus status, long waiting) {
         final Object[] labels = {settings.group(), settings.topic()};
         snapshot.add(MetricName.LISTENER_RECORDS_HANDLED, status.handled(), labels);
         snapshot.add(MetricName.LISTENER_DEAD_LETTERS, status.deadLetters(), labels);
         snapshot.add(MetricName.LISTENER_RECORDS_DELAYED, delayed.get(), labels);
         snapshot.add(MetricName.LISTENER_RECORDS_WAITING, waiting, labels);
         snapshot.add(MetricName.LISTENER_RECORDS_LOST, lost.get(), labels);
-        if (settings.isOrderedByKey()) {
-            final List<Ordering> all = assigned.stream().map(Backlog::ordering).toList();
-            snapshot.add(MetricName.LISTENER_RECORDS_REREAD, reread.get(), labels);
-            snapshot.add(
-                    MetricName.LISTENER_KEYS_OPEN,
-                    all.stream().mapToLong(Ordering::openKeys).sum(),
-                    labels);
-            snapshot.add(
-                    MetricName.LISTENER_KEYS_FAILING,
-                    all.stream().mapToLong(Ordering::failingKeys).sum(),
-                    labels);
-        }
         snapshot.add(MetricName.LISTENER_FAILURES, failures.get(), labels);
         snapshot.add(MetricName.LISTENER_BUFFER_USED_BYTES, usedBytes, labels);
         snapshot.max(MetricName.LISTENER_STUCK, status.isHealthy() ? 0 : 1, labels);

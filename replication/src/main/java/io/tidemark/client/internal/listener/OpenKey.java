@@ -47,6 +47,20 @@ final class OpenKey {
         isScanning = false;
     }
 
+    /**
+     * A running handler keeps its lost record until it returns. The key is missing from the position of the loss
+     * meanwhile, so that it cannot take a new record too early.
+     */
+    void onRecordsLost(OffsetAndMetadata position) {
+        queue.onRecordsLost(position.offset());
+        if (missingFrom != null && missingFrom.offset() >= position.offset()) {
+            missingFrom = null;
+        }
+        if (queue.hasLostRecords()) {
+            missFrom(position);
+        }
+    }
+
     /** Returns a position below which every record of the key is finished, or null if all are. */
     @Nullable
     OffsetAndMetadata firstUnfinished() {

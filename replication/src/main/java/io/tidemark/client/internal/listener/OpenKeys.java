@@ -277,20 +277,11 @@ final class OpenKeys {
         update(key, nowNs);
     }
 
-    /**
-     * The log has lost the records from a position on, where the cursor now is. A running handler keeps its lost record
-     * until it returns. Its key is missing from that position meanwhile, so that it cannot take a new record too early.
-     */
+    /** The log has lost the records from a position on, where the cursor now is. */
     void onRecordsLost(OffsetAndMetadata position, long nowNs) {
         for (OpenKey key : List.copyOf(open.values())) {
             unlist(key);
-            key.queue.onRecordsLost(position.offset());
-            if (key.missingFrom != null && key.missingFrom.offset() >= position.offset()) {
-                key.missingFrom = null;
-            }
-            if (key.queue.hasLostRecords()) {
-                key.missFrom(position);
-            }
+            key.onRecordsLost(position);
             update(key, nowNs);
         }
     }

@@ -9,14 +9,12 @@ import io.tidemark.log.TopicPartition;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.LongBinaryOperator;
 import java.util.function.Supplier;
 import java.util.function.ToIntBiFunction;
-import java.util.stream.Collectors;
 
 /** Counts the records in a member's partitions of its retry topic, and deletes the finished ones. Thread-safe. */
 public final class WaitingRecords {
@@ -33,7 +31,10 @@ public final class WaitingRecords {
     private final Function<ConsumerConfig, Consumer> newConsumer;
     private final ToIntBiFunction<TopicPartition, Long> epochBefore;
     private final ListenerSettings settings;
-    private final Supplier<List<Backlog>> assigned;
+
+    /** For each assigned partition of the retry topic, the offset below which this member has finished its records. */
+    private final Supplier<Map<TopicPartition, Long>> finishedBelow;
+
     private final Map<TopicPartition, Count> counts = new ConcurrentHashMap<>();
 
     WaitingRecords(
@@ -41,12 +42,12 @@ public final class WaitingRecords {
             Function<ConsumerConfig, Consumer> newConsumer,
             ToIntBiFunction<TopicPartition, Long> epochBefore,
             ListenerSettings settings,
-            Supplier<List<Backlog>> assigned) {
+            Supplier<Map<TopicPartition, Long>> finishedBelow) {
         this.admin = admin;
         this.newConsumer = newConsumer;
         this.epochBefore = epochBefore;
         this.settings = settings;
-        this.assigned = assigned;
+        this.finishedBelow = finishedBelow;
     }
 
     long total() {
@@ -55,9 +56,7 @@ public final class WaitingRecords {
 
     /** Blocks. Only one thread may call it. */
     void maintain() {
-        final Map<TopicPartition, Backlog> owned = assigned.get().stream()
-                .filter(Backlog::holdsCopies)
-                .collect(Collectors.toMap(Backlog::name, backlog -> backlog));
+        final Map<TopicPartition, Long> owned = finishedBelow.get();
         counts.keySet().retainAll(owned.keySet());
         if (owned.isEmpty()) {
             return;
@@ -72,11 +71,11 @@ public final class WaitingRecords {
                 counts.put(
                         partition, recount(partition, start, from, Math.max(from, ends.getOrDefault(partition, 0L))));
             });
+            // Read again, because a loss of records may have lowered it meanwhile.
+            final Map<TopicPartition, Long> finished = finishedBelow.get();
             committed.forEach((partition, at) -> {
                 // An offset that was reset is no proof that the records below it are finished.
-                final long end = Math.min(
-                        at.offset(),
-                        Objects.requireNonNull(owned.get(partition)).ordering().finishedBelow());
+                final long end = Math.min(at.offset(), finished.getOrDefault(partition, 0L));
                 if (end > starts.getOrDefault(partition, 0L) && isInLog(partition, at)) {
                     admin.deleteRecords(partition.topic(), partition.partition(), end);
                 }
