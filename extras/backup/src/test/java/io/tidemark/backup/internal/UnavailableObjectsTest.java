@@ -77,7 +77,6 @@ class UnavailableObjectsTest extends OneBroker {
             round(writer);
             round(writer);
             assertEquals(List.of(), unavailable());
-            assertEquals(0, faults.bytesRead.get());
             final String key = damage(how);
 
             final List<String> problems = unavailable();
@@ -94,6 +93,9 @@ class UnavailableObjectsTest extends OneBroker {
             assertEquals(List.of(), unavailable());
             assertEquals(cluster.dump("orders"), faulty.restored(cluster, "orders", round(writer)));
         }
+        // Only now, because the audit of a running writer downloads too.
+        assertEquals(List.of(), unavailable());
+        assertEquals(0, faults.bytesRead.get());
     }
 
     @Test
