@@ -112,7 +112,8 @@ final class MixedGroupScenarios {
         // This member polls no more.
         members.remove(0);
         scenario.kill(coordinator(scenario, ask(scenario, new GroupRequest.Describe(MixedMember.GROUP))));
-        addNativeMember(scenario, members, 1, 2);
+        // The new member's second partition is that of the busy one.
+        addNativeMember(scenario, members, 2, 1);
     }
 
     private static void addNativeMember(Scenario scenario, List<Consumer> members, Integer... shares) {
