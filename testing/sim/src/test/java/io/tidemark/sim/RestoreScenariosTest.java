@@ -163,8 +163,34 @@ final class RestoreScenariosTest {
     @Setup(brokers = 2, replicationFactor = 2, minIsr = 1)
     void shouldAskIfCompactionLeavesNoSampleOfALaggingReplica(Scenario scenario) {
         AdminModel admin = scenario.cluster.oracle().admin();
-        scenario.cluster.createTopic(NewTopic.builder("latest")
-                .partitions(1)
+        restoreAfterCompaction(scenario, NewTopic.builder("latest"));
+        assertTrue(admin.stateOf("latest", 0).isHeld());
+
+        scenario.end();
+
+        assertEquals(0, admin.stateOf("latest", 0).lossFrom());
+    }
+
+    // R39, L-20: recovery.quorum=majority raises the partition's min ISR to 2 of 3 replicas, which allows no second
+    // ISR. The repair goes by the topic's min ISR of 1, so it asks all the same.
+    @Test
+    @Tag("slow")
+    @Setup(minIsr = 1, fsynced = true)
+    void shouldAskAfterCompactionIfOnlyTheTopicsMinIsrAllowsTwoIsrs(Scenario scenario) {
+        AdminModel admin = scenario.cluster.oracle().admin();
+        restoreAfterCompaction(scenario, NewTopic.builder("latest").setting("recovery.quorum", "majority"));
+        scenario.await("the raised min ISR", () -> admin.stateOf("latest", 0).minIsr() == 2);
+        assertTrue(admin.stateOf("latest", 0).isHeld());
+
+        scenario.end();
+
+        assertEquals(0, admin.stateOf("latest", 0).lossFrom());
+    }
+
+    /** Creates the topic "latest". A replica has only offset 0, which the leader compacts away before the restore. */
+    private static void restoreAfterCompaction(Scenario scenario, NewTopic.Builder latest) {
+        AdminModel admin = scenario.cluster.oracle().admin();
+        scenario.cluster.createTopic(latest.partitions(1)
                 .setting("cleanup.policy", "compact")
                 .setting("segment.ms", "1000")
                 .setting("min.cleanable.dirty.ratio", "0"));
@@ -189,11 +215,6 @@ final class RestoreScenariosTest {
                             .noneMatch(
                                     batch -> batch.base() == 0 && !batch.ids().isEmpty()));
         });
-        assertTrue(admin.stateOf("latest", 0).isHeld());
-
-        scenario.end();
-
-        assertEquals(0, admin.stateOf("latest", 0).lossFrom());
     }
 
     /** Broker 1 writes the result. */
