@@ -1,5 +1,6 @@
 package io.tidemark.sim;
 
+import static io.tidemark.sim.RestoreScenarios.awaitReason;
 import static io.tidemark.sim.RestoreScenarios.awaitRepair;
 import static io.tidemark.sim.RestoreScenarios.backUpBefore;
 import static io.tidemark.sim.RestoreScenarios.restoreRunningCluster;
@@ -215,6 +216,57 @@ final class RestoreScenariosTest {
                             .noneMatch(
                                     batch -> batch.base() == 0 && !batch.ids().isEmpty()));
         });
+    }
+
+    // I-08: an unclean election keeps 5 of 10 committed records. The stalled leader then commits offset 10 by a fetch
+    // from before the election. The repair chooses its log, and it leads alone with its stored high watermark of 11.
+    @Test
+    void shouldRegainALateCommitIfARepairUndoesAnUncleanElection(Scenario scenario) {
+        SimBroker stalled = scenario.leader();
+        SimBroker follower = scenario.replica(0, stalled);
+        SimBroker unclean = scenario.replica(1, stalled);
+        scenario.commit(5);
+        scenario.kill(unclean);
+        scenario.awaitInSync(unclean, false);
+        scenario.commit(5);
+        StoreBackup backup = StoreBackup.of(scenario.cluster);
+
+        // The cut holds back the fetch that acknowledges offset 10. Only the leader gets offset 11, so that the
+        // follower stays out of the repaired ISR.
+        scenario.client.send(false);
+        scenario.stepUntil("the follower's copy", () -> scenario.log(follower).end() == 11);
+        scenario.cut(stalled, follower);
+        scenario.appendAtLeader();
+        scenario.process(stalled).pause(60 * Scenario.SECOND_NS);
+        scenario.process(follower).pause(60 * Scenario.SECOND_NS);
+        scenario.cutFromCoordination(stalled);
+        scenario.cutFromCoordination(follower);
+        scenario.heal(stalled, follower);
+        scenario.cut(stalled, unclean);
+        scenario.restart(unclean);
+        scenario.awaitUnregistered(stalled);
+        scenario.awaitUnregistered(follower);
+        scenario.await("a reply", scenario.client.client().electUnclean(SimClient.TOPIC)::isDone);
+        scenario.await("the loss", () -> scenario.model().committedEnd() == 5);
+        assertEquals(10, scenario.log(stalled).highWatermark);
+
+        // The oracle lets no client see a late commit (I-10, I-18).
+        scenario.cutClient(stalled);
+        scenario.process(stalled).resume();
+        scenario.await("the late commit", () -> scenario.log(stalled).highWatermark == 11);
+        // The broker checkpoints its high watermark.
+        scenario.runFor(6 * Scenario.SECOND_NS);
+        scenario.kill(stalled);
+        scenario.kill(follower);
+        scenario.heal(stalled, unclean);
+        restoreRunningCluster(scenario, backup);
+        awaitReason(scenario, unclean, "waits for brokers");
+        scenario.start(stalled);
+        scenario.start(follower);
+        scenario.stepUntil("the regained records", () -> scenario.model().committedEnd() > 5);
+
+        assertEquals(11, scenario.model().committedEnd());
+        assertEquals(1, scenario.record().isr().size());
     }
 
     /** Broker 1 writes the result. */
