@@ -274,6 +274,28 @@ public interface Admin {
     ClusterDescription describeCluster();
 
     /**
+     * Returns the offsets, sizes and retention of topics, and the times of their latest records.
+     *
+     * <p>A figure is unknown, and nothing fails, if its broker is down or does not reply within three seconds. Sizes,
+     * times and default retention are also unknown on brokers of release 0.8 or earlier. With access rules, sizes and
+     * default retention need the right to describe the cluster.
+     *
+     * @param topics the topic names; empty for those of {@link #listTopics()}
+     * @throws UnknownTopicException if a named topic does not exist
+     */
+    default List<TopicUsage> topicUsage(List<String> topics) {
+        throw Unimplemented.method(Admin.class, "topicUsage", this);
+    }
+
+    /**
+     * Returns the disk space of the live brokers, and an entry for each broker that is down and has replicas, sorted by
+     * id. Figures can be unknown as for {@link #topicUsage}.
+     */
+    default List<BrokerUsage> brokerUsage() {
+        throw Unimplemented.method(Admin.class, "brokerUsage", this);
+    }
+
+    /**
      * Fetches a broker's counters.
      *
      * @param brokerId the broker id
@@ -328,6 +350,11 @@ public interface Admin {
     /** Returns the ids of all consumer groups, sorted. */
     default List<String> listConsumerGroups() {
         throw Unimplemented.method(Admin.class, "listConsumerGroups", this);
+    }
+
+    /** Returns the lag of all consumer groups. Figures can be unknown as for {@link #topicUsage}. */
+    default ConsumerGroupLags consumerGroupLags() {
+        throw Unimplemented.method(Admin.class, "consumerGroupLags", this);
     }
 
     /**

@@ -4,6 +4,8 @@ import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.Endpoint;
+import io.tidemark.image.StorageReport;
+import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -18,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.agrona.concurrent.Agent;
 import org.jspecify.annotations.Nullable;
 
@@ -43,9 +46,10 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private final String laneFailure;
     private final CompletableFuture<Void> started = new CompletableFuture<>();
     private final AtomicInteger forwarded = new AtomicInteger();
-    private List<LaneAgent> lanes = List.of();
+    private volatile List<LaneAgent> lanes = List.of();
     private int port;
-    private @Nullable Endpoint kafka;
+    private volatile @Nullable Endpoint kafka;
+    private volatile Supplier<StorageReport.Disk> disk = () -> StorageReport.Disk.UNKNOWN;
     /** Created by {@link #onStart}, because its transport must be opened on the agent's thread. */
     private @Nullable ControlPlane plane;
 
@@ -75,6 +79,11 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     /** Adds the Kafka address to the registration. Must be called before the agent's thread starts. */
     public void advertiseKafka(Endpoint endpoint) {
         kafka = endpoint;
+    }
+
+    /** Sets the source of the disk's figures, which must be thread-safe and must not block. */
+    public void useDiskSpace(Supplier<StorageReport.Disk> space) {
+        disk = space;
     }
 
     public ClusterImage image() {
@@ -110,10 +119,24 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         return catchUp.status();
     }
 
-    private Map<PartitionId, Long> replicaSizes() {
+    /** Returns the size in bytes of each log on this broker. Thread-safe. */
+    public Map<PartitionId, Long> replicaSizes() {
         Map<PartitionId, Long> sizes = new HashMap<>();
         lanes.forEach(lane -> lane.addReplicaSizes(sizes));
         return sizes;
+    }
+
+    @Override
+    public StorageReport storage() {
+        Map<PartitionId, Long> sizes = replicaSizes();
+        RetentionRules retention = context.identity().retention();
+        return new StorageReport(
+                sizes.values().stream().mapToLong(Long::longValue).sum(),
+                disk.get(),
+                retention.ageMaxMs(),
+                retention.bytesMax(),
+                Objects.toString(kafka, ""),
+                sizes);
     }
 
     /**

@@ -149,7 +149,7 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
         service = context.service().create(context, transport, this::nowNs);
         producerTimers = new ProducerTimers(partitions, service, nowNs());
         handshakes = new Handshakes(this, context, partitions, fetches);
-        dispatcher = new RequestDispatcher(this, context, partitions, handshakes, barriers, service);
+        dispatcher = new RequestDispatcher(this, context, partitions, handshakes, barriers, service, loads);
     }
 
     InetSocketAddress listen() {

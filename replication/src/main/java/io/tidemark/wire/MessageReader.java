@@ -31,6 +31,10 @@ import io.tidemark.wire.sbe.ProduceReplyDecoder;
 import io.tidemark.wire.sbe.ProduceRequestDecoder;
 import io.tidemark.wire.sbe.ProducersReplyDecoder;
 import io.tidemark.wire.sbe.ProducersRequestDecoder;
+import io.tidemark.wire.sbe.RecordTimesReplyDecoder;
+import io.tidemark.wire.sbe.RecordTimesRequestDecoder;
+import io.tidemark.wire.sbe.StorageReplyDecoder;
+import io.tidemark.wire.sbe.StorageRequestDecoder;
 import io.tidemark.wire.sbe.UpdateStatesReplyDecoder;
 import io.tidemark.wire.sbe.UpdateStatesRequestDecoder;
 import io.tidemark.wire.sbe.WitnessReplyDecoder;
@@ -72,6 +76,10 @@ public final class MessageReader {
     private final MarkerRequestDecoder markerRequest = new MarkerRequestDecoder();
     private final ProducersRequestDecoder producersRequest = new ProducersRequestDecoder();
     private final ProducersReplyDecoder producersReply = new ProducersReplyDecoder();
+    private final StorageRequestDecoder storageRequest = new StorageRequestDecoder();
+    private final StorageReplyDecoder storageReply = new StorageReplyDecoder();
+    private final RecordTimesRequestDecoder recordTimesRequest = new RecordTimesRequestDecoder();
+    private final RecordTimesReplyDecoder recordTimesReply = new RecordTimesReplyDecoder();
     private final GroupRequestDecoder groupRequest = new GroupRequestDecoder();
     private final GroupReplyDecoder groupReply = new GroupReplyDecoder();
     private final DeleteRecordsReplyDecoder deleteRecordsReply = new DeleteRecordsReplyDecoder();
@@ -252,5 +260,25 @@ public final class MessageReader {
     public ProducersReplyDecoder producersReply(DirectBuffer buffer, int index, int length) {
         MessageShape.check(ProducersReplyDecoder.TEMPLATE_ID, buffer, index, length);
         return producersReply.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public StorageRequestDecoder storageRequest(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(StorageRequestDecoder.TEMPLATE_ID, buffer, index, length);
+        return storageRequest.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public StorageReplyDecoder storageReply(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(StorageReplyDecoder.TEMPLATE_ID, buffer, index, length);
+        return storageReply.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public RecordTimesRequestDecoder recordTimesRequest(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(RecordTimesRequestDecoder.TEMPLATE_ID, buffer, index, length);
+        return recordTimesRequest.wrapAndApplyHeader(buffer, index, messageHeader);
+    }
+
+    public RecordTimesReplyDecoder recordTimesReply(DirectBuffer buffer, int index, int length) {
+        MessageShape.check(RecordTimesReplyDecoder.TEMPLATE_ID, buffer, index, length);
+        return recordTimesReply.wrapAndApplyHeader(buffer, index, messageHeader);
     }
 }

@@ -32,6 +32,10 @@ import io.tidemark.wire.sbe.ProduceReplyEncoder;
 import io.tidemark.wire.sbe.ProduceRequestEncoder;
 import io.tidemark.wire.sbe.ProducersReplyEncoder;
 import io.tidemark.wire.sbe.ProducersRequestEncoder;
+import io.tidemark.wire.sbe.RecordTimesReplyEncoder;
+import io.tidemark.wire.sbe.RecordTimesRequestEncoder;
+import io.tidemark.wire.sbe.StorageReplyEncoder;
+import io.tidemark.wire.sbe.StorageRequestEncoder;
 import io.tidemark.wire.sbe.UpdateStatesReplyEncoder;
 import io.tidemark.wire.sbe.UpdateStatesRequestEncoder;
 import io.tidemark.wire.sbe.WitnessReplyEncoder;
@@ -83,6 +87,10 @@ public final class MessageWriter {
     private final MarkerRequestEncoder markerRequest = new MarkerRequestEncoder();
     private final ProducersRequestEncoder producersRequest = new ProducersRequestEncoder();
     private final ProducersReplyEncoder producersReply = new ProducersReplyEncoder();
+    private final StorageRequestEncoder storageRequest = new StorageRequestEncoder();
+    private final StorageReplyEncoder storageReply = new StorageReplyEncoder();
+    private final RecordTimesRequestEncoder recordTimesRequest = new RecordTimesRequestEncoder();
+    private final RecordTimesReplyEncoder recordTimesReply = new RecordTimesReplyEncoder();
     private final LoginRequestEncoder loginRequest = new LoginRequestEncoder();
     private final LoginReplyEncoder loginReply = new LoginReplyEncoder();
     private MessageEncoderFlyweight current = hello;
@@ -274,5 +282,25 @@ public final class MessageWriter {
     public ProducersReplyEncoder producersReply() {
         current = producersReply;
         return producersReply.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public StorageRequestEncoder storageRequest() {
+        current = storageRequest;
+        return storageRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public StorageReplyEncoder storageReply() {
+        current = storageReply;
+        return storageReply.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public RecordTimesRequestEncoder recordTimesRequest() {
+        current = recordTimesRequest;
+        return recordTimesRequest.wrapAndApplyHeader(buffer, 0, messageHeader);
+    }
+
+    public RecordTimesReplyEncoder recordTimesReply() {
+        current = recordTimesReply;
+        return recordTimesReply.wrapAndApplyHeader(buffer, 0, messageHeader);
     }
 }

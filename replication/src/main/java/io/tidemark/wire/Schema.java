@@ -33,6 +33,11 @@ public final class Schema {
     /** As an in-process consume request's {@code maxWaitMs}, waits only for the disk. Used for Kafka clients. */
     public static final int LOAD_IF_COLD = -3;
 
+    public static final int RECORD_TIMES_SINCE_VERSION = 7;
+
+    /** The offsets that one RecordTimes request may have. */
+    public static final int RECORD_TIMES_MAX = 256;
+
     private static final List<Schema> VERSIONS =
             IntStream.rangeClosed(0, VERSION).mapToObj(Schema::new).toList();
 
@@ -85,6 +90,10 @@ public final class Schema {
         message(3, shape("MarkerRequest", 51));
         message(3, shape("ProducersRequest", 28));
         message(3, shape("ProducersReply", 10).group(shape("producers", 34)));
+        message(7, shape("StorageRequest", 12));
+        message(7, shape("StorageReply", 58).group(shape("replicas", 28)).data("kafkaAddress"));
+        message(7, shape("RecordTimesRequest", 36).group(shape("offsets", 8)));
+        message(7, shape("RecordTimesReply", 26).group(shape("times", 8)));
     }
 
     private void controlMessages() {

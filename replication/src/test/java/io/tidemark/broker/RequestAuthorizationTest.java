@@ -2,19 +2,26 @@ package io.tidemark.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.SampleRequests.Sample;
+import io.tidemark.client.BrokerUsage;
 import io.tidemark.client.Client;
+import io.tidemark.client.ClientConfig;
+import io.tidemark.client.TopicUsage;
+import io.tidemark.image.StorageReport;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.Durability;
+import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.security.Authorizer;
 import io.tidemark.security.ClientAuth;
 import io.tidemark.security.ResourceType;
+import io.tidemark.security.Right;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.DevelopmentCa;
 import io.tidemark.testing.Sampled;
@@ -61,7 +68,7 @@ class RequestAuthorizationTest {
     private static final Map<String, List<String>> NEEDS = Map.ofEntries(
             Map.entry("WRITE TOPIC", List.of("ProduceRequest", "ConditionalProduceRequest")),
             Map.entry("READ TOPIC", List.of("ConsumeRequest", "BarrierRequest", "ProducersRequest")),
-            Map.entry("DESCRIBE TOPIC", List.of("OffsetsRequest")),
+            Map.entry("DESCRIBE TOPIC", List.of("OffsetsRequest", "RecordTimesRequest")),
             Map.entry(
                     "ADMIN TOPIC",
                     List.of("DeleteRecordsRequest", "CREATE_TOPIC", "ADD_PARTITIONS", "DELETE_TOPIC", "ALTER_TOPIC")),
@@ -74,7 +81,9 @@ class RequestAuthorizationTest {
                             "ELECT_UNCLEAN",
                             "MarkerRequest",
                             "Resolve")),
-            Map.entry("DESCRIBE CLUSTER", List.of("DescribeBrokerRequest", "REPLICATION_THROTTLE", "DRAIN_BROKER")),
+            Map.entry(
+                    "DESCRIBE CLUSTER",
+                    List.of("DescribeBrokerRequest", "StorageRequest", "REPLICATION_THROTTLE", "DRAIN_BROKER")),
             Map.entry("DESCRIBE GROUP", List.of("Find", "Describe", "FetchOffsets")),
             Map.entry("READ GROUP", List.of("Join", "Sync", "Heartbeat", "Reconcile", "Leave", "Commit")),
             Map.entry("ADMIN GROUP", List.of("Delete", "DeleteOffsets")),
@@ -210,6 +219,35 @@ class RequestAuthorizationTest {
                     DENIED,
                     code(client.ask(
                             samples.group(new TransactionRequest.Add("t", TransactionRef.NONE, List.of(), "g")))));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldLeaveOutTheFiguresThatACallerMayNotSee() throws IOException {
+        start(true);
+        trusted.admin().createTopic("secret", 1, 1);
+        policy = (principal, right, type, name) -> right == Right.DESCRIBE && name.equals("orders");
+        ClientConfig config = ClientConfig.builder().security(identity("guest")).build();
+        try (Client guest = Client.connect(broker.address(), config);
+                SampleConnection raw = client("guest")) {
+            List<TopicUsage> topics = guest.admin().topicUsage(List.of());
+            assertEquals(1, topics.size());
+            assertEquals(1, topics.get(0).partitions().get(0).endOffset());
+            assertNotNull(topics.get(0).latestRecord());
+            assertNull(topics.get(0).sizeBytes());
+            assertEquals(
+                    List.of(new BrokerUsage(1, true, 1, null, null, null, null, null)),
+                    guest.admin().brokerUsage());
+
+            policy = (principal, right, type, name) -> right == Right.DESCRIBE && !name.equals("secret");
+            assertNotNull(guest.admin().topicUsage(List.of()).get(0).sizeBytes());
+            DirectBuffer reply = raw.ask(everyRequest().get("StorageRequest"));
+            assertEquals(
+                    Set.of(new PartitionId(topicId, 0)),
+                    StorageReport.decode(reader.storageReply(reply, 0, reply.capacity()))
+                            .sizes()
+                            .keySet());
         }
     }
 

@@ -103,6 +103,7 @@ final class SampleRequests {
                 .partition(0);
         all.add(written(Role.CLIENT));
         addTransactionRequests(all);
+        addUsageRequests(all);
         writer.loginRequest().correlationId(1).mechanism("SCRAM-SHA-256").putToken(new byte[8], 0, 8);
         all.add(written(Role.CLIENT));
         all.add(metadata(List.of(topic.name(), "unknown")));
@@ -129,6 +130,21 @@ final class SampleRequests {
                 .partition(0);
         all.add(written(Role.CLIENT));
         all.add(group(new TransactionRequest.Init("t", TransactionRef.NONE, 100)));
+    }
+
+    private void addUsageRequests(List<Sample> all) {
+        writer.storageRequest().correlationId(1).brokerId(1);
+        all.add(written(Role.CLIENT));
+        writer.recordTimesRequest()
+                .correlationId(1)
+                .topicIdHigh(high)
+                .topicIdLow(low)
+                .partition(0)
+                .endOffset(1)
+                .offsetsCount(1)
+                .next()
+                .fromOffset(0);
+        all.add(written(Role.CLIENT));
     }
 
     Sample hello(Role role) {

@@ -1,5 +1,6 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.image.StorageReport;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -59,6 +60,11 @@ final class FakeConductor implements ConductorProxy {
     @Override
     public void connectionLost(int broker, long incarnation) {
         lost.add(broker + "@" + incarnation);
+    }
+
+    @Override
+    public StorageReport storage() {
+        return StorageReport.NONE;
     }
 
     @Override

@@ -436,9 +436,10 @@ final class Rows {
     }
 
     private void commitLatency() {
-        section = "Commit latency and fsynced topics";
+        section = "Commit latency";
         Load load = new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.NONE);
         add("latency-jraft-p50", "One in flight, p50", "µs", Kind.TIME, null, jraftPair(load, "p50"));
+        section = "Fsynced topics";
         Load fsynced = new Load(Pace.THROUGHPUT, 100, 1, Option.FSYNC);
         add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 1.0, jraftPair(fsynced, "rate"));
     }

@@ -37,6 +37,7 @@ public final class BrokerMetrics {
         this.agents = agents;
         this.disk = new DiskSpace(config.dataDirectory(), clock.nanoTime());
         agents.maintenance().eachCycle(disk::onTime);
+        agents.conductor().useDiskSpace(disk::current);
     }
 
     /** Returns the configuration in effect, whose default retention can depend on the data directory. */
@@ -50,9 +51,7 @@ public final class BrokerMetrics {
 
     /** Returns the size in bytes of each log on this broker. */
     public Map<PartitionId, Long> replicaSizes() {
-        Map<PartitionId, Long> sizes = new HashMap<>();
-        agents.lanes().forEach(lane -> lane.addReplicaSizes(sizes));
-        return sizes;
+        return agents.conductor().replicaSizes();
     }
 
     /** Returns the traffic of each topic through this broker, by topic id. */

@@ -1,6 +1,7 @@
 package io.tidemark.broker.internal;
 
 import io.tidemark.client.internal.support.RetryTopics;
+import io.tidemark.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param hasAllGroups false if a coordinator did not reply
  * @param unsampledGroups the number of groups for which the sample had no memory
  * @param counters has an entry for each broker that was asked, which is empty if it did not reply
+ * @param usage only in a sample of the whole cluster
  */
 public record ClusterSample(
         long timeMs,
@@ -26,19 +28,45 @@ public record ClusterSample(
         List<Group> groups,
         boolean hasAllGroups,
         int unsampledGroups,
-        Map<Integer, Optional<Map<String, Long>>> counters) {
+        Map<Integer, Optional<Map<String, Long>>> counters,
+        Usage usage) {
     public static final ClusterSample NONE =
-            new ClusterSample(0, Map.of(), Map.of(), Map.of(), List.of(), false, 0, Map.of());
+            new ClusterSample(0, Map.of(), Map.of(), Map.of(), List.of(), false, 0, Map.of(), Usage.NONE);
     public static final long UNKNOWN = -1;
 
     private static final int STUCK_MS = 30_000;
     private static final long GROUP_BYTES = 200;
     private static final long PARTITION_BYTES = 200;
     private static final long LOG_START_BYTES = 64;
+    private static final long FIGURE_BYTES = 120;
+
+    /**
+     * Sizes, and the timestamps of records. The maps lack what is unknown, and a negative timestamp stands for none.
+     *
+     * @param storage by broker id
+     * @param oldestUnread by group id; it can be older than the group's offsets
+     */
+    public record Usage(
+            Map<Integer, StorageReport> storage, Map<PartitionId, Long> latestRecords, Map<String, Long> oldestUnread) {
+        public static final Usage NONE = new Usage(Map.of(), Map.of(), Map.of());
+
+        private long heapBytes() {
+            long sizes = storage.values().stream()
+                    .mapToLong(report -> report.sizes().size())
+                    .sum();
+            return (sizes + latestRecords.size() + oldestUnread.size()) * FIGURE_BYTES;
+        }
+    }
+
+    ClusterSample with(Usage added) {
+        return new ClusterSample(
+                timeMs, logStarts, highWatermarks, replicaLags, groups, hasAllGroups, unsampledGroups, counters, added);
+    }
 
     /** Estimates the sample's memory. */
     public long heapBytes() {
         return highWatermarks.size() * PARTITION_BYTES
+                + usage.heapBytes()
                 + logStarts.size() * LOG_START_BYTES
                 + groups.stream()
                         .mapToLong(group -> groupBytes(group.id, group.offsets.size()))

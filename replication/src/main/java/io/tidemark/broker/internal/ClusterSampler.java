@@ -2,8 +2,9 @@ package io.tidemark.broker.internal;
 
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
-import io.tidemark.client.internal.ClusterReader;
 import io.tidemark.client.internal.Lag;
+import io.tidemark.client.internal.admin.ClientAdmin;
+import io.tidemark.client.internal.admin.ClusterReader;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.log.TopicPartition;
@@ -102,9 +103,10 @@ public final class ClusterSampler {
             Client client = clients.get();
             try {
                 RecordEnds recordEnds = new RecordEnds(this::findRecordEnds, clock);
+                UsageSampler usage = new UsageSampler(clock);
                 do {
                     runner.step();
-                    sample(ClusterReader.of(client), recordEnds);
+                    sample(((ClientAdmin) client.admin()).reader(), recordEnds, usage);
                     isFailing = false;
                 } while (pause(Math.min(PAUSE_EXTRA_MAX_NS, ofOwnGroups.heapBytes() * PAUSE_PER_BYTE_NS)));
             } finally {
@@ -128,12 +130,12 @@ public final class ClusterSampler {
         }
     }
 
-    private void sample(ClusterReader cluster, RecordEnds recordEnds) {
+    private void sample(ClusterReader cluster, RecordEnds recordEnds, UsageSampler usage) {
         boolean wantsCluster = isClusterWanted();
         SampleReader reader =
                 new SampleReader(cluster, recordEnds, image.get(), ofOwnGroups, wallClock.time(), groupsBytesMax);
         ClusterSample sample = wantsCluster ? reader.readCluster() : reader.readGroupsOf(brokerId);
-        ofCluster = wantsCluster ? sample : ClusterSample.NONE;
+        ofCluster = wantsCluster ? sample.with(usage.read(cluster, image.get(), sample)) : ClusterSample.NONE;
         ofOwnGroups = sample;
     }
 

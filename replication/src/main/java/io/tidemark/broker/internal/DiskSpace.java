@@ -1,5 +1,6 @@
 package io.tidemark.broker.internal;
 
+import io.tidemark.image.StorageReport;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import java.io.File;
@@ -11,8 +12,7 @@ final class DiskSpace {
     private static final long INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final File directory;
-    private volatile long freeBytes;
-    private volatile long capacityBytes;
+    private volatile StorageReport.Disk current = StorageReport.Disk.UNKNOWN;
     private long readAtNs;
 
     DiskSpace(Path directory, long nowNs) {
@@ -29,12 +29,16 @@ final class DiskSpace {
 
     private void read(long nowNs) {
         readAtNs = nowNs;
-        freeBytes = directory.getUsableSpace();
-        capacityBytes = directory.getTotalSpace();
+        long capacity = directory.getTotalSpace();
+        current = new StorageReport.Disk(capacity - directory.getFreeSpace(), directory.getUsableSpace(), capacity);
+    }
+
+    StorageReport.Disk current() {
+        return current;
     }
 
     void addTo(SnapshotBuilder snapshot) {
-        snapshot.add(MetricName.DISK_FREE_BYTES, freeBytes);
-        snapshot.add(MetricName.DISK_CAPACITY_BYTES, capacityBytes);
+        snapshot.add(MetricName.DISK_FREE_BYTES, current.freeBytes());
+        snapshot.add(MetricName.DISK_CAPACITY_BYTES, current.capacityBytes());
     }
 }

@@ -1,7 +1,6 @@
 package io.tidemark.broker.internal;
 
-import io.tidemark.client.internal.ClusterReader;
-import io.tidemark.group.ConsumerProtocol;
+import io.tidemark.client.internal.admin.ClusterReader;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;
@@ -20,7 +19,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Reads one {@link ClusterSample}. Blocks for a few seconds if brokers do not reply. */
 final class SampleReader {
@@ -88,7 +86,7 @@ final class SampleReader {
         Map<PartitionId, Long> highWatermarks = progress.highWatermarks();
         consumed.forEach((id, partition) -> {
             partition.highWatermark = highWatermarks.getOrDefault(id, ClusterSample.UNKNOWN);
-            partition.logStart = progress.logStarts().getOrDefault(id, 0L);
+            partition.logStart = progress.logStart(id);
         });
         allOffsets.forEach(SampledOffsets::reportWaiting);
         recordEnds.apply(consumed);
@@ -101,7 +99,8 @@ final class SampleReader {
                 List.copyOf(groups),
                 found.isComplete() && online.size() == coordinators.size(),
                 found.unread(),
-                cluster.counters(brokers));
+                cluster.counters(brokers),
+                ClusterSample.Usage.NONE);
     }
 
     private ClusterReader.Progress<PartitionId> progress(Set<PartitionId> partitions) {
@@ -125,7 +124,8 @@ final class SampleReader {
                 image.topic(offset.topicId()).ifPresent(topic -> topics.put(topic.name(), topic));
             }
         }
-        subscribedTopics(description).forEach(topic -> topics.put(topic.name(), topic));
+        ClusterReader.subscribedTopics(description)
+                .forEach(name -> image.topic(name).ifPresent(topic -> topics.put(name, topic)));
         Map<SampledOffsets.Partition, Long> offsets = new LinkedHashMap<>();
         for (TopicState topic : topics.values()) {
             for (int number = 0; number < topic.partitions(); number++) {
@@ -147,16 +147,6 @@ final class SampleReader {
                 sampled));
         bytesLeft -= ClusterSample.groupBytes(group.group(), sampled.size());
         return bytesLeft > 0;
-    }
-
-    private Stream<TopicState> subscribedTopics(GroupReply description) {
-        if (!description.group().protocolType().equals(ConsumerProtocol.TYPE)) {
-            return Stream.empty();
-        }
-        return description.members().stream()
-                .flatMap(member -> ConsumerProtocol.decodeSubscription(member.subscription()).stream())
-                .distinct()
-                .flatMap(name -> image.topic(name).stream());
     }
 
     private boolean isOnline(PartitionId id) {

@@ -1,5 +1,6 @@
 package io.tidemark.pipeline.context;
 
+import io.tidemark.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -35,6 +36,9 @@ public interface ConductorProxy {
     default List<Replica> unheard() {
         return List.of();
     }
+
+    /** Returns what the broker stores, in all its lanes. */
+    StorageReport storage();
 
     /** Reports that a local replica is offline until its log is recovered. */
     void partitionFailed(PartitionId id, Throwable cause);

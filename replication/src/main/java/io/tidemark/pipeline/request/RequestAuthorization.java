@@ -28,6 +28,8 @@ import io.tidemark.wire.sbe.MetadataRequestDecoder;
 import io.tidemark.wire.sbe.OffsetsRequestDecoder;
 import io.tidemark.wire.sbe.ProduceRequestDecoder;
 import io.tidemark.wire.sbe.ProducersRequestDecoder;
+import io.tidemark.wire.sbe.RecordTimesRequestDecoder;
+import io.tidemark.wire.sbe.StorageRequestDecoder;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -89,6 +91,9 @@ final class RequestAuthorization implements InboundConnection.Authorization {
                         topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
             }
             case OffsetsRequestDecoder.TEMPLATE_ID -> admitOffsets(reader.offsetsRequest(buffer, index, length));
+            case RecordTimesRequestDecoder.TEMPLATE_ID ->
+                admitRecordTimes(reader.recordTimesRequest(buffer, index, length));
+            case StorageRequestDecoder.TEMPLATE_ID -> admitStorage(reader.storageRequest(buffer, index, length));
             case BarrierRequestDecoder.TEMPLATE_ID -> admitBarrier(reader.barrierRequest(buffer, index, length));
             case DeleteRecordsRequestDecoder.TEMPLATE_ID ->
                 admitDeleteRecords(reader.deleteRecordsRequest(buffer, index, length));
@@ -171,6 +176,23 @@ final class RequestAuthorization implements InboundConnection.Authorization {
                     .foundTimestamp(-1)
                     .foundEpoch(-1);
             send();
+        }
+        return denial == null;
+    }
+
+    private boolean admitRecordTimes(RecordTimesRequestDecoder request) {
+        String denial =
+                checkTopic(Right.DESCRIBE, topic(request.topicIdHigh(), request.topicIdLow(), request.partition()));
+        if (denial != null) {
+            RecordTimesLookup.reject(source, request.correlationId(), ErrorCode.AUTHORIZATION_FAILED);
+        }
+        return denial == null;
+    }
+
+    private boolean admitStorage(StorageRequestDecoder request) {
+        String denial = checkCluster(Right.DESCRIBE);
+        if (denial != null) {
+            StorageReplies.reject(source, request.correlationId(), ErrorCode.AUTHORIZATION_FAILED);
         }
         return denial == null;
     }

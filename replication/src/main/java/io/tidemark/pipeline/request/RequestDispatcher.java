@@ -1,5 +1,6 @@
 package io.tidemark.pipeline.request;
 
+import io.tidemark.fetch.LoadScheduler;
 import io.tidemark.fetch.PartitionMap;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.log.TransactionMarker;
@@ -40,6 +41,8 @@ import io.tidemark.wire.sbe.MetadataRequestDecoder;
 import io.tidemark.wire.sbe.OffsetsRequestDecoder;
 import io.tidemark.wire.sbe.ProduceRequestDecoder;
 import io.tidemark.wire.sbe.ProducersRequestDecoder;
+import io.tidemark.wire.sbe.RecordTimesRequestDecoder;
+import io.tidemark.wire.sbe.StorageRequestDecoder;
 import io.tidemark.wire.sbe.UpdateStatesRequestDecoder;
 import io.tidemark.wire.sbe.WitnessReplyEncoder;
 import io.tidemark.wire.sbe.WitnessRequestDecoder;
@@ -60,6 +63,7 @@ public final class RequestDispatcher {
     private final Handshakes handshakes;
     private final BarrierService barriers;
     private final LaneService service;
+    private final LoadScheduler loads;
 
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
@@ -71,13 +75,15 @@ public final class RequestDispatcher {
             PartitionMap<LanePartition> partitions,
             Handshakes handshakes,
             BarrierService barriers,
-            LaneService service) {
+            LaneService service,
+            LoadScheduler loads) {
         this.lane = lane;
         this.context = context;
         this.partitions = partitions;
         this.handshakes = handshakes;
         this.barriers = barriers;
         this.service = service;
+        this.loads = loads;
     }
 
     /**
@@ -112,6 +118,8 @@ public final class RequestDispatcher {
             case FetchRequestDecoder.TEMPLATE_ID -> onFetch(source, frame, event);
             case ConsumeRequestDecoder.TEMPLATE_ID -> onConsume(source, frame, event);
             case OffsetsRequestDecoder.TEMPLATE_ID -> onOffsets(source, frame, event);
+            case RecordTimesRequestDecoder.TEMPLATE_ID -> onRecordTimes(source, frame);
+            case StorageRequestDecoder.TEMPLATE_ID -> onStorage(source, frame);
             case BarrierRequestDecoder.TEMPLATE_ID -> onBarrier(source, frame);
             case MetadataRequestDecoder.TEMPLATE_ID -> onMetadata(source, frame);
             case AdminRequestDecoder.TEMPLATE_ID -> onAdmin(source, frame);
@@ -260,6 +268,19 @@ public final class RequestDispatcher {
         LanePartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
         event.beginRequest(EventType.OFFSETS, source, request.correlationId(), partition);
         event.offsets.fillLookup(request.leaderEpoch(), request.findTimestamp(), request.findEpoch(), null);
+    }
+
+    private void onRecordTimes(InboundConnection source, Frame frame) {
+        RecordTimesRequestDecoder request =
+                reader.recordTimesRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        LanePartition partition = partitions.get(request.topicIdHigh(), request.topicIdLow(), request.partition());
+        RecordTimesLookup.submit(source, request, partition, loads);
+    }
+
+    private void onStorage(InboundConnection source, Frame frame) {
+        StorageRequestDecoder request =
+                reader.storageRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        StorageReplies.send(source, request, context);
     }
 
     private void onBarrier(InboundConnection source, Frame frame) {

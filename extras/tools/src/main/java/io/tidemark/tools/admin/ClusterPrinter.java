@@ -2,6 +2,7 @@ package io.tidemark.tools.admin;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.BrokerDescription;
+import io.tidemark.client.BrokerUsage;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.DrainState;
 import io.tidemark.client.PartitionDescription;
@@ -14,6 +15,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Prints clusters as tables or as JSON. Stateless. */
 final class ClusterPrinter {
@@ -100,7 +102,8 @@ final class ClusterPrinter {
             ClusterReport report,
             ClusterHealth health,
             ReleaseReport releases,
-            Map<Integer, DrainState> drained) {
+            Map<Integer, DrainState> drained,
+            @Nullable List<BrokerUsage> storage) {
         JsonText.print(out, json -> {
             json.writeStartObject();
             for (DrainState state : DrainState.values()) {
@@ -112,6 +115,9 @@ final class ClusterPrinter {
                                 .toList());
             }
             write(json, report, health, releases);
+            if (storage != null) {
+                UsagePrinter.writeBrokers(json, storage, releases);
+            }
             json.writeEndObject();
         });
     }

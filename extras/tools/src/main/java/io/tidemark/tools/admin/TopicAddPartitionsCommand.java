@@ -44,7 +44,7 @@ final class TopicAddPartitionsCommand extends ClientCommand implements Runnable 
             admin.addPartitions(name, total, assignment == null ? List.of() : assignment.brokers());
             if (json) {
                 TopicDescription topic = admin.describeTopic(name);
-                TopicPrinter.json(out(), topic);
+                TopicPrinter.json(out(), topic, null);
             } else {
                 out().println("changed topic=" + name + " partitions=" + total);
             }

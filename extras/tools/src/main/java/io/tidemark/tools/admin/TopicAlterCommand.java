@@ -78,7 +78,7 @@ final class TopicAlterCommand extends ClientCommand implements Runnable {
             }
             if (json) {
                 TopicDescription topic = admin.describeTopic(name);
-                TopicPrinter.json(out(), topic);
+                TopicPrinter.json(out(), topic, null);
             } else {
                 out().println(changes.isEmpty() ? "nothing was changed" : "changed topic=" + name + " " + changes);
                 if (RetentionNote.KEYS.stream().anyMatch(changes::containsKey)) {

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 /** The {@code tidemark topic} command group. */
 @Command(
         name = "topic",
-        description = "Creates, lists, describes and changes topics.",
+        description = "Creates, lists, describes and changes topics. 'topic list --long' shows what they hold.",
         subcommands = {
             TopicCreateCommand.class,
             TopicListCommand.class,

@@ -85,7 +85,7 @@ final class TopicCreateCommand extends ClientCommand implements Runnable {
             boolean isCreated = admin.createTopic(topic);
             TopicDescription made = admin.describeTopic(name);
             if (json) {
-                TopicPrinter.json(out(), made);
+                TopicPrinter.json(out(), made, null);
             } else {
                 out().println((isCreated ? "created" : "exists") + " topic=" + name + " partitions="
                         + made.partitions().size() + " replicationFactor="

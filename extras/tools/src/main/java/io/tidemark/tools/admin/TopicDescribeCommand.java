@@ -2,17 +2,28 @@ package io.tidemark.tools.admin;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.TopicUsage;
 import io.tidemark.tools.cli.ClientCommand;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code tidemark topic describe}. */
-@Command(name = "describe", description = "Shows leader, ISR and replicas of each partition of a topic.")
+@Command(
+        name = "describe",
+        description =
+                "Shows leader, ISR and replicas of each partition of a topic; with --long, also its offsets and size.")
 final class TopicDescribeCommand extends ClientCommand implements Runnable {
 
     @Parameters(paramLabel = "NAME", description = "The name of the topic.")
     private String name = "";
+
+    @Option(
+            names = {"-l", "--long"},
+            description =
+                    "Also show each partition's start offset, end offset and size, and the age of its latest record.")
+    private boolean isLong;
 
     @Option(names = "--json", description = "Print a JSON object.")
     private boolean json;
@@ -20,11 +31,17 @@ final class TopicDescribeCommand extends ClientCommand implements Runnable {
     @Override
     public void run() {
         try (Client client = cluster.connect()) {
-            TopicDescription topic = client.admin().describeTopic(name);
+            TopicUsage usage = isLong ? client.admin().topicUsage(List.of(name)).get(0) : null;
+            TopicDescription topic =
+                    usage != null ? usage.topic() : client.admin().describeTopic(name);
             if (json) {
-                TopicPrinter.json(out(), topic);
-            } else {
-                TopicPrinter.table(out(), topic);
+                TopicPrinter.json(out(), topic, usage);
+                return;
+            }
+            TopicPrinter.table(out(), topic);
+            if (usage != null) {
+                out().println();
+                UsagePrinter.partitions(usage).print(out(), err());
             }
         }
     }

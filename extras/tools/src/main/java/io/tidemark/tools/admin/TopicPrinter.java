@@ -3,6 +3,7 @@ package io.tidemark.tools.admin;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.TopicUsage;
 import io.tidemark.client.internal.admin.ClusterHealth;
 import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.image.GrowthScope;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Prints topics as a table or as JSON. Stateless. */
 final class TopicPrinter {
@@ -72,7 +74,7 @@ final class TopicPrinter {
         });
     }
 
-    static void json(PrintStream out, TopicDescription topic) {
+    static void json(PrintStream out, TopicDescription topic, @Nullable TopicUsage usage) {
         JsonText.print(out, json -> {
             json.writeStartObject();
             json.writeStringField("name", topic.name());
@@ -91,11 +93,17 @@ final class TopicPrinter {
             for (PartitionDescription partition : topic.partitions()) {
                 json.writeStartObject();
                 writeFields(json, partition);
+                if (usage != null) {
+                    UsagePrinter.writeFields(json, usage.partitions().get(partition.partition()));
+                }
                 json.writeEndObject();
             }
             json.writeEndArray();
             json.writeNumberField("replicationFactor", topic.replicationFactor());
             json.writeBooleanField("growing", topic.isGrowing());
+            if (usage != null) {
+                UsagePrinter.writeFields(json, usage);
+            }
             json.writeEndObject();
         });
     }

@@ -2,6 +2,7 @@ package io.tidemark.tools.backup;
 
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupStatus;
+import io.tidemark.tools.cli.Cells;
 import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
@@ -90,8 +91,8 @@ final class BackupDescribeCommand extends LocationCommand {
         }
         Duration age = Duration.between(complete, Machine.now());
         if (age.compareTo(ageMax) > 0) {
-            throw new CommandFailure("the backup is too far behind" + where + ", age=" + Rows.time(age) + ", max="
-                    + Rows.time(ageMax) + advice);
+            throw new CommandFailure("the backup is too far behind" + where + ", age=" + Cells.time(age) + ", max="
+                    + Cells.time(ageMax) + advice);
         }
     }
 }

@@ -8,8 +8,8 @@ import io.tidemark.backup.Behind;
 import io.tidemark.backup.Gap;
 import io.tidemark.backup.Restore;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.tools.cli.JsonText;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -42,15 +42,15 @@ final class BackupJson {
         json.writeStringField("location", backup.location());
         json.writeNumberField("sizeBytes", backup.sizeBytes());
         json.writeNumberField("keepMs", backup.keep().toMillis());
-        time(json, "firstPoint", backup.firstPoint());
-        time(json, "lastPoint", backup.lastPoint());
-        time(json, "completeUpTo", backup.completeUpTo());
+        JsonText.writeTime(json, "firstPoint", backup.firstPoint());
+        JsonText.writeTime(json, "lastPoint", backup.lastPoint());
+        JsonText.writeTime(json, "completeUpTo", backup.completeUpTo());
         strings(json, "topics", backup.topics());
         strings(json, "groups", backup.groups());
         strings(json, "excluded", backup.excluded());
         objects(json, "deleted", backup.deleted(), (out, topic) -> {
             out.writeStringField("topic", topic.name());
-            time(out, "lastPoint", topic.lastPoint());
+            JsonText.writeTime(out, "lastPoint", topic.lastPoint());
         });
         objects(json, "behind", backup.behind(), BackupJson::behind);
         objects(json, "gaps", backup.gaps(), BackupJson::gap);
@@ -85,7 +85,7 @@ final class BackupJson {
     private static void topic(JsonGenerator json, Restore.Topic topic) throws IOException {
         json.writeStringField("topic", topic.name());
         json.writeStringField("target", topic.target());
-        time(json, "point", topic.point());
+        JsonText.writeTime(json, "point", topic.point());
         json.writeNumberField("partitions", topic.partitions());
         json.writeNumberField("offsets", topic.offsets());
         json.writeNumberField("sizeBytes", topic.sizeBytes());
@@ -94,7 +94,7 @@ final class BackupJson {
 
     private static void behind(JsonGenerator json, Behind behind) throws IOException {
         partition(json, behind.partition());
-        time(json, "completeUpTo", behind.completeUpTo());
+        JsonText.writeTime(json, "completeUpTo", behind.completeUpTo());
         json.writeStringField("reason", behind.reason());
     }
 
@@ -113,10 +113,6 @@ final class BackupJson {
             json.writeStringField("topic", partition.topic());
             json.writeNumberField("partition", partition.partition());
         }
-    }
-
-    private static void time(JsonGenerator json, String name, @Nullable Instant time) throws IOException {
-        json.writeStringField(name, time == null ? null : time.toString());
     }
 
     private static void strings(JsonGenerator json, String name, List<String> values) throws IOException {

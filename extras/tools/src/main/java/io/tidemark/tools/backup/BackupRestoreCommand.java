@@ -2,6 +2,7 @@ package io.tidemark.tools.backup;
 
 import io.tidemark.backup.Restore;
 import io.tidemark.client.Client;
+import io.tidemark.tools.cli.Cells;
 import io.tidemark.tools.cli.ClusterOptions;
 import io.tidemark.tools.cli.UnitOptions;
 import java.time.Instant;
@@ -116,7 +117,7 @@ final class BackupRestoreCommand extends LocationCommand {
                 "cluster",
                 plan.clusterId() + "  " + Rows.count(all.size(), "topic") + ", "
                         + Rows.count(plan.groups().size(), "group") + ", "
-                        + Rows.size(
+                        + Cells.size(
                                 all.stream().mapToLong(Restore.Topic::sizeBytes).sum()));
         rows.addNames("point", points);
         rows.addEach("topic", all, topic -> describe(topic) + (points.size() > 1 ? ", from " + topic.point() : ""));
@@ -132,7 +133,7 @@ final class BackupRestoreCommand extends LocationCommand {
     private static String describe(Restore.Topic topic) {
         return topic.name() + (topic.target().equals(topic.name()) ? "" : " as " + topic.target()) + ": "
                 + Rows.count(topic.partitions(), "partition") + ", " + Rows.count(topic.offsets(), "offset") + ", "
-                + Rows.size(topic.sizeBytes()) + (topic.isResumed() ? ", continues an interrupted restore" : "");
+                + Cells.size(topic.sizeBytes()) + (topic.isResumed() ? ", continues an interrupted restore" : "");
     }
 
     private static void addResult(Rows rows, Restore plan, Restore.@Nullable Result result) {

@@ -2,6 +2,7 @@ package io.tidemark.tools.backup;
 
 import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupVerification;
+import io.tidemark.tools.cli.Cells;
 import java.util.List;
 import picocli.CommandLine.Command;
 
@@ -25,7 +26,7 @@ final class BackupVerifyCommand extends LocationCommand {
     }
 
     private static void add(Rows rows, BackupVerification result) {
-        rows.add("cluster", result.clusterId() + "  " + Rows.size(result.verifiedBytes()) + " verified");
+        rows.add("cluster", result.clusterId() + "  " + Cells.size(result.verifiedBytes()) + " verified");
         rows.addEach("PROBLEM", result.problems(), problem -> problem);
         rows.addEach("LOST", result.lost(), Rows::gap);
         if (result.problems().isEmpty()) {

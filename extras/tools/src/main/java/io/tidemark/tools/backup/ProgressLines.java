@@ -1,6 +1,7 @@
 package io.tidemark.tools.backup;
 
 import io.tidemark.log.RemoteLog;
+import io.tidemark.tools.cli.Cells;
 import io.tidemark.tools.system.Machine;
 import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;
@@ -31,7 +32,7 @@ final class ProgressLines implements RemoteLog.Progress {
         long nowNs = nanoTime.getAsLong();
         if (doneBytes > 0 && nowNs - shownNs >= INTERVAL_NS) {
             shownNs = nowNs;
-            err.println(verb + " " + Rows.size(doneBytes) + " of about " + Rows.size(totalBytes));
+            err.println(verb + " " + Cells.size(doneBytes) + " of about " + Cells.size(totalBytes));
         }
     }
 }

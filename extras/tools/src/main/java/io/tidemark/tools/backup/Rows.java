@@ -5,17 +5,14 @@ import io.tidemark.backup.BackupStatus;
 import io.tidemark.backup.Behind;
 import io.tidemark.backup.Gap;
 import io.tidemark.text.LogText;
+import io.tidemark.tools.cli.Cells;
 import java.io.PrintStream;
-import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Function;
 
 /** The text form of the results: lines that begin with a label. A time is exact, so that it can select its point. */
 final class Rows {
     static final int SHOWN_MAX = 20;
-
-    private static final List<String> SIZE_UNITS = List.of("KiB", "MiB", "GiB", "TiB");
 
     private final PrintStream out;
 
@@ -50,7 +47,7 @@ final class Rows {
 
     void addBackup(BackupDescription backup) {
         add("cluster", backup.clusterId() + "  " + contents(backup));
-        add("points", backup.firstPoint() + " to " + backup.lastPoint() + ", kept for " + time(backup.keep()));
+        add("points", backup.firstPoint() + " to " + backup.lastPoint() + ", kept for " + Cells.time(backup.keep()));
         add("complete", completeness(backup));
         addNames("topics", backup.topics());
         addNames("groups", backup.groups());
@@ -84,7 +81,7 @@ final class Rows {
 
     private static String contents(BackupDescription backup) {
         return count(backup.topics().size(), "topic") + ", "
-                + count(backup.groups().size(), "group") + ", " + size(backup.sizeBytes());
+                + count(backup.groups().size(), "group") + ", " + Cells.size(backup.sizeBytes());
     }
 
     private static String completeness(BackupDescription backup) {
@@ -110,22 +107,5 @@ final class Rows {
 
     static String count(long count, String noun) {
         return count + " " + noun + (count == 1 ? "" : "s");
-    }
-
-    static String size(long bytes) {
-        int power = Math.min(SIZE_UNITS.size(), (Long.SIZE - 1 - Long.numberOfLeadingZeros(bytes | 1)) / 10);
-        return power == 0
-                ? count(bytes, "byte")
-                : String.format(
-                        Locale.ROOT, "%.1f %s", (double) bytes / (1L << (10 * power)), SIZE_UNITS.get(power - 1));
-    }
-
-    /** Formats a duration as an option accepts it, such as {@code 7d} or {@code 1h30m}. */
-    static String time(Duration time) {
-        Duration rest = time.minusDays(time.toDays());
-        return (time.toDays() > 0 ? time.toDays() + "d" : "")
-                + (time.toDays() > 0 && rest.isZero()
-                        ? ""
-                        : rest.toString().substring(2).toLowerCase(Locale.ROOT));
     }
 }

@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Prints JSON values, one per line, with control and direction characters escaped. */
 public final class JsonText {
@@ -30,6 +32,10 @@ public final class JsonText {
             throw new UncheckedIOException(e);
         }
         return LogText.escapeWhole(text.toString());
+    }
+
+    public static void writeTime(JsonGenerator json, String name, @Nullable Instant time) throws IOException {
+        json.writeStringField(name, time == null ? null : time.toString());
     }
 
     public static void writeBrokers(JsonGenerator json, String name, List<Integer> brokers) throws IOException {

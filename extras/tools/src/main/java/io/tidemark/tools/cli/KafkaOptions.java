@@ -1,6 +1,9 @@
 package io.tidemark.tools.cli;
 
 import io.tidemark.client.Acks;
+import io.tidemark.text.Unit;
+import io.tidemark.tools.system.Machine;
+import java.math.BigDecimal;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayDeque;
@@ -13,6 +16,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine;
@@ -43,6 +48,9 @@ public final class KafkaOptions {
             """.lines()
             .map(row -> row.split(" +", -1))
             .collect(Collectors.toUnmodifiableMap(row -> row[0], row -> row[1]));
+
+    /** Other tools write a time in the past as -15m or as 15m ago. */
+    private static final Pattern AGO = Pattern.compile("-?([\\d.][\\d. a-z]*?[a-z])([ -]ago)?");
 
     private KafkaOptions() {}
 
@@ -133,12 +141,22 @@ public final class KafkaOptions {
         };
     }
 
-    /** Returns a position such as 2026-01-31T08:00:00Z in epoch milliseconds, or empty if it is not a time. */
+    /**
+     * Returns a position in epoch milliseconds, or empty if it is not a time. That is either 2026-01-31T08:00:00Z, or
+     * 15m for as long ago. A number without a unit is an offset.
+     */
     public static OptionalLong timeMs(String text) {
+        Matcher ago = AGO.matcher(text);
         try {
+            if (ago.matches()) {
+                BigDecimal now = BigDecimal.valueOf(Machine.now().toEpochMilli());
+                return OptionalLong.of(
+                        now.subtract(Unit.MILLISECONDS.convert(ago.group(1)).min(now))
+                                .longValue());
+            }
             return OptionalLong.of(
                     Math.max(0, OffsetDateTime.parse(text).toInstant().toEpochMilli()));
-        } catch (DateTimeParseException | ArithmeticException e) {
+        } catch (DateTimeParseException | ArithmeticException | IllegalArgumentException e) {
             return OptionalLong.empty();
         }
     }

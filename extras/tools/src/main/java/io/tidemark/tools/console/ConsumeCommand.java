@@ -1,23 +1,31 @@
 package io.tidemark.tools.console;
 
+import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
+import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.RecordHeader;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.cli.ClientCommand;
 import io.tidemark.tools.cli.KafkaOptions;
 import io.tidemark.tools.cli.UnitOptions;
+import io.tidemark.tools.system.CommandFailure;
+import io.tidemark.tools.system.Machine;
 import io.tidemark.tools.system.Shutdown;
 import io.tidemark.wire.ErrorCode;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -27,13 +35,15 @@ import picocli.CommandLine.Option;
 @Command(
         name = "consume",
         description = {
-            "Prints the value of each record of a topic, one per line.",
+            "Prints the value of each record of a topic, one per line; with --last, only the latest records.",
             "By default it also prints the records of aborted and open transactions; --read-committed leaves them out.",
             "Stops after --max records, after --timeout without a record, or on Ctrl-C."
         })
 public final class ConsumeCommand extends ClientCommand implements Runnable {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
     private static final Duration REFETCH_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration LATEST_TIMEOUT = Duration.ofSeconds(30);
+    private static final int LATEST_FETCH_BYTES = 64 * 1024;
     private static final String BEGINNING = "beginning";
     private static final String END = "end";
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(10);
@@ -60,10 +70,16 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
             names = "--from",
             paramLabel = "beginning|end|OFFSET|TIME",
             description = "The start position (default: beginning, as with --from-beginning). An offset needs"
-                    + " --partition. Write a time as 2026-01-31T08:00:00Z.")
+                    + " --partition. Write a time as 2026-01-31T08:00:00Z, or as 15m or 2h for that long ago.")
     private @Nullable String fromOption;
 
     private String from = BEGINNING;
+
+    @Option(
+            names = "--last",
+            paramLabel = "N",
+            description = "Print the latest N records of the topic or of --partition, oldest first, and stop.")
+    private @Nullable Integer last;
 
     @Option(
             names = "--rack",
@@ -107,6 +123,10 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
     public void run() {
         topic = topicArgument.require(spec().commandLine());
         ConsumerConfig file = fileConfig();
+        if (last != null) {
+            printLatest(file, last);
+            return;
+        }
         group = file.groupId();
         if (fromOption != null) {
             from = KafkaOptions.position(fromOption);
@@ -142,11 +162,56 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
         }
     }
 
+    private void printLatest(ConsumerConfig file, int count) {
+        if (count < 1) {
+            throw usageError("--last must be 1 or more: last=" + count);
+        } else if (fromOption != null || group != null || max != Long.MAX_VALUE) {
+            throw usageError(
+                    "--last chooses the records itself and commits nothing; leave out --from, --group and --max");
+        }
+        ConsumerConfig config = file.toBuilder()
+                .autoOffsetReset(OffsetReset.EARLIEST)
+                .maxPollRecords(RECORDS_PER_POLL)
+                .fetchMaxBytes(LATEST_FETCH_BYTES)
+                .build();
+        Duration timeout = timeoutSeconds == null ? LATEST_TIMEOUT : Duration.ofMillis((long) (timeoutSeconds * 1000));
+        try (Client client = cluster.connect();
+                Consumer consumer = client.consumer(config)) {
+            Map<Boolean, List<TopicPartition>> byLeader = partitions(client.admin());
+            new LatestRecords(consumer, ConsumeCommand::poll, count, timeout, Machine.heapBytesMax() / 4)
+                    .find(byLeader.getOrDefault(true, List.of()))
+                    .forEach(record -> print(out(), record));
+            if (byLeader.containsKey(false)) {
+                out().flush();
+                throw new CommandFailure("the output lacks the records of partitions that have no leader: partitions="
+                        + byLeader.get(false) + "; check 'topic describe " + topic + "'");
+            }
+        }
+    }
+
+    /** Returns the chosen partitions, by whether they have a leader. */
+    private Map<Boolean, List<TopicPartition>> partitions(Admin admin) {
+        TopicDescription described = admin.describeTopic(topic);
+        ClusterDescription brokers = admin.describeCluster();
+        Map<Boolean, List<TopicPartition>> chosen = described.partitions().stream()
+                .filter(each -> partition == null || partition == each.partition())
+                .collect(Collectors.groupingBy(
+                        each -> !brokers.isOffline(each),
+                        Collectors.mapping(each -> new TopicPartition(topic, each.partition()), Collectors.toList())));
+        if (chosen.isEmpty()) {
+            throw new CommandFailure("unknown partition: topic=" + topic + ", partition=" + partition + ", partitions="
+                    + described.partitions().size() + "; they are numbered from 0");
+        }
+        return chosen;
+    }
+
     private ConsumerConfig fileConfig() {
         Properties properties = cluster.properties();
         // Automatic commits could include records that were never printed.
         properties.keySet().removeAll(Set.of("enable.auto.commit", "auto.commit.enable"));
-        if (group != null) {
+        if (last != null) {
+            properties.keySet().removeAll(Set.of("group.id", "group.instance.id"));
+        } else if (group != null) {
             properties.setProperty("group.id", group);
         }
         if (readsCommitted) {
@@ -191,7 +256,8 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
                 !from.isEmpty() && from.length() <= 18 && from.chars().allMatch(Character::isDigit);
         if (!isOffset) {
             throw usageError(
-                    "--from must be beginning, end, an offset or a time such as 2026-01-31T08:00:00Z: from=" + from);
+                    "--from must be beginning, end, an offset or a time such as 2026-01-31T08:00:00Z or 15m: from="
+                            + from);
         }
         if (partition == null) {
             throw usageError("an offset requires a partition: from=" + from + "; specify it with --partition");

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 /** The {@code tidemark group} command group. */
 @Command(
         name = "group",
-        description = "Lists, describes, resets and deletes consumer groups.",
+        description = "Lists, describes, resets and deletes consumer groups. 'group list --long' shows who is behind.",
         subcommands = {
             GroupListCommand.class,
             GroupDescribeCommand.class,

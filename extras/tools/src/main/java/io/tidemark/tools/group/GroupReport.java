@@ -2,6 +2,7 @@ package io.tidemark.tools.group;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.Client;
+import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerGroupDescription;
 import io.tidemark.client.MemberDescription;
@@ -68,14 +69,16 @@ record GroupReport(GroupDetails details, List<Row> rows, Map<TopicPartition, Lon
                 .collect(Collectors.toSet());
         List<TopicPartition> names = new ArrayList<>();
         Map<TopicPartition, OffsetRange> logs = new HashMap<>();
+        List<TopicDescription> described = client.admin().describeTopics();
+        ClusterDescription cluster = client.admin().describeCluster();
         try (Consumer consumer = client.consumer()) {
-            for (TopicDescription topic : client.admin().describeTopics()) {
+            for (TopicDescription topic : described) {
                 if (!topics.contains(topic.name())) {
                     continue;
                 }
                 List<TopicPartition> all = Partitions.of(topic);
                 List<TopicPartition> online = all.stream()
-                        .filter(name -> topic.partitions().get(name.partition()).leader() >= 0)
+                        .filter(name -> !cluster.isOffline(topic.partitions().get(name.partition())))
                         .toList();
                 names.addAll(all);
                 logs.putAll(OffsetRange.read(consumer, online));

@@ -43,7 +43,7 @@ final class GroupResetOffsetsCommand extends ClientCommand implements Runnable {
     @Option(
             names = "--to",
             paramLabel = "beginning|end|OFFSET|TIME",
-            description = "The new position. Write a time as 2026-01-31T08:00:00Z.")
+            description = "The new position. Write a time as 2026-01-31T08:00:00Z, or as 15m or 2h for that long ago.")
     private @Nullable String to;
 
     @Option(
@@ -146,7 +146,8 @@ final class GroupResetOffsetsCommand extends ClientCommand implements Runnable {
     private long parseTime(String text) {
         return KafkaOptions.timeMs(text)
                 .orElseThrow(() -> usageError(
-                        "--to must be beginning, end, an offset or a time such as 2026-01-31T08:00:00Z: to=" + text));
+                        "--to must be beginning, end, an offset or a time such as 2026-01-31T08:00:00Z or 15m: to="
+                                + text));
     }
 
     private Set<TopicPartition> select(Admin admin, Set<TopicPartition> committed) {

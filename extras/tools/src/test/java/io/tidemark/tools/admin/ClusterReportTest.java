@@ -78,7 +78,8 @@ class ClusterReportTest {
                 report(),
                 ClusterHealth.of(report(), Map.of(), List.of()),
                 releases(),
-                Map.of());
+                Map.of(),
+                null);
         String json = bytes.toString(StandardCharsets.UTF_8);
 
         assertTrue(json.contains("\"belowMinIsr\":[{\"topic\":\"t\",\"partition\":4,\"leader\":1,"), json);
@@ -92,7 +93,7 @@ class ClusterReportTest {
                 List.of("release 0.5 or earlier: brokers=2", "release 0.6.0: brokers=1", "release unknown: brokers=3"),
                 printed(releases()::lines).lines().toList());
         ClusterHealth health = ClusterHealth.of(report(), Map.of(), List.of());
-        String json = printed(out -> ClusterPrinter.json(out, report(), health, releases(), Map.of()));
+        String json = printed(out -> ClusterPrinter.json(out, report(), health, releases(), Map.of(), null));
         assertTrue(json.contains("\"releases\":{\"0.5 or earlier\":[2],\"0.6.0\":[1],\"unknown\":[3]}"), json);
     }
 
@@ -174,8 +175,8 @@ class ClusterReportTest {
 
         assertTrue(health.texts().contains(line), health.toString());
         assertTrue(printed(out -> TopicPrinter.table(out, topic)).contains(line));
-        assertTrue(printed(out -> TopicPrinter.json(out, topic)).contains(field));
-        assertTrue(printed(out -> ClusterPrinter.json(out, report, health, releases(), Map.of()))
+        assertTrue(printed(out -> TopicPrinter.json(out, topic, null)).contains(field));
+        assertTrue(printed(out -> ClusterPrinter.json(out, report, health, releases(), Map.of(), null))
                 .contains(field));
     }
 

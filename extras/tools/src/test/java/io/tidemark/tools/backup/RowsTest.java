@@ -10,7 +10,6 @@ import io.tidemark.backup.Behind;
 import io.tidemark.backup.Gap;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.cli.JsonText;
-import io.tidemark.tools.cli.UnitOptions;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -20,7 +19,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The text, the JSON and the progress of the backup commands. */
@@ -106,18 +104,6 @@ final class RowsTest {
 
         assertEquals(1, lines().size());
         assertFalse(lines().get(0).contains("\033"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"0s", "1.5s", "1h30m", "7d", "1d12h"})
-    void shouldPrintADurationAsAnOptionTakesIt(String text) {
-        assertEquals(text, Rows.time(new UnitOptions.WithUnit().convert(text)));
-    }
-
-    @ParameterizedTest
-    @CsvSource({"0, 0 bytes", "1023, 1023 bytes", "1024, 1.0 KiB", "1572864, 1.5 MiB", "1125899906842624, 1024.0 TiB"})
-    void shouldPrintASizeWithItsUnit(long size, String text) {
-        assertEquals(text, Rows.size(size));
     }
 
     @Test

@@ -13,6 +13,8 @@ import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.image.Endpoint;
+import io.tidemark.image.StorageReport;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.Release;
 import io.tidemark.partition.Durability;
@@ -208,7 +210,7 @@ final class ClusterStatus {
                         Json.objects("brokers", brokers, this::writeBroker),
                         Json.objects("topics", topics, (json, topic) -> self.topics.write(json, topic, image)),
                         Json.objects("partitions", partitions, this::writePartition),
-                        Json.objects("groups", sample.groups(), ClusterStatus::writeGroup),
+                        Json.objects("groups", sample.groups(), this::writeGroup),
                         Json.objects("leadershipChanges", changes, ClusterStatus::writeChange))
                 .reduce(Stream.empty(), Stream::concat);
     }
@@ -251,6 +253,14 @@ final class ClusterStatus {
                 "leaders",
                 partitions.stream().filter(partition -> partition.leader == id).count());
         json.writeStringField("release", broker == null ? null : Release.shown(broker.release()));
+        Endpoint kafka = broker == null ? null : broker.kafka();
+        json.writeStringField("kafkaAddress", kafka == null ? null : kafka.toString());
+        StorageReport storage = broker == null ? null : sample.usage().storage().get(id);
+        StorageReport.Disk disk = storage == null ? StorageReport.Disk.UNKNOWN : storage.disk();
+        Json.numberOrNull(json, "logBytes", storage == null ? ClusterSample.UNKNOWN : storage.logBytes());
+        Json.numberOrNull(json, "usedBytes", disk.isKnown() ? disk.usedBytes() : ClusterSample.UNKNOWN);
+        Json.numberOrNull(json, "freeBytes", disk.isKnown() ? disk.freeBytes() : ClusterSample.UNKNOWN);
+        Json.numberOrNull(json, "capacityBytes", disk.isKnown() ? disk.capacityBytes() : ClusterSample.UNKNOWN);
     }
 
     private void writePartition(JsonGenerator json, Partition partition) throws IOException {
@@ -276,9 +286,14 @@ final class ClusterStatus {
         Json.numberOrNull(json, "groupLag", groupLags.getOrDefault(id, ClusterSample.UNKNOWN));
         Json.numberOrNull(json, "logStartOffset", sample.logStart(id));
         Json.numberOrNull(json, "localSizeBytes", self.topics.sizeBytes(id));
+        StorageReport leader = sample.usage().storage().getOrDefault(partition.leader, StorageReport.NONE);
+        Json.numberOrNull(json, "sizeBytes", leader.sizes().getOrDefault(id, ClusterSample.UNKNOWN));
+        Map<PartitionId, Long> latest = sample.usage().latestRecords();
+        Json.numberOrNull(json, "latestRecordTimeMs", latest.getOrDefault(id, ClusterSample.UNKNOWN));
+        json.writeBooleanField("latestRecordKnown", latest.containsKey(id));
     }
 
-    private static void writeGroup(JsonGenerator json, ClusterSample.Group group) throws IOException {
+    private void writeGroup(JsonGenerator json, ClusterSample.Group group) throws IOException {
         json.writeStringField("id", group.id());
         json.writeStringField("state", group.state());
         Json.numberOrNull(json, "coordinator", group.coordinator());
@@ -292,10 +307,10 @@ final class ClusterStatus {
                         .filter(offset -> offset.committed() != ClusterSample.UNKNOWN)
                         .map(ClusterSample.Offset::topic)
                         .collect(Collectors.toCollection(TreeSet::new)));
-        Json.numberOrNull(
-                json,
-                "lag",
-                lags.values().stream().reduce(ClusterStatus::addLags).orElse(ClusterSample.UNKNOWN));
+        long total = lags.values().stream().reduce(ClusterStatus::addLags).orElse(ClusterSample.UNKNOWN);
+        Json.numberOrNull(json, "lag", total);
+        Map<String, Long> oldest = total > 0 ? sample.usage().oldestUnread() : Map.of();
+        Json.numberOrNull(json, "oldestUnreadTimeMs", oldest.getOrDefault(group.id(), ClusterSample.UNKNOWN));
         json.writeObjectFieldStart("topicLags");
         for (Map.Entry<String, Long> lag : lags.entrySet()) {
             Json.numberOrNull(json, lag.getKey(), lag.getValue());

@@ -1,8 +1,10 @@
 package io.tidemark.client.internal.admin;
 
 import io.tidemark.client.Admin;
+import io.tidemark.client.BrokerUsage;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.ConsumerGroupDescription;
+import io.tidemark.client.ConsumerGroupLags;
 import io.tidemark.client.DrainState;
 import io.tidemark.client.MoveOptions;
 import io.tidemark.client.MoveProgress;
@@ -13,6 +15,7 @@ import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.TopicUsage;
 import io.tidemark.client.TransactionDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.ClientAgent;
@@ -431,6 +434,29 @@ public final class ClientAdmin implements Admin {
     @Override
     public ClusterDescription describeCluster() {
         return ask(Set.of(), 0).cluster();
+    }
+
+    @Override
+    public List<TopicUsage> topicUsage(List<String> topics) {
+        final List<TopicDescription> described = topics.isEmpty()
+                ? describeTopics()
+                : topics.stream().map(this::describeTopic).toList();
+        return new UsageAdmin(reader(), describeCluster()).topics(described);
+    }
+
+    @Override
+    public List<BrokerUsage> brokerUsage() {
+        final MetadataReplyReader all = ask(Set.of(), 0);
+        return new UsageAdmin(reader(), all.cluster()).brokers(all.topics());
+    }
+
+    @Override
+    public ConsumerGroupLags consumerGroupLags() {
+        return new LagAdmin(reader(), ask(Set.of(), 0)).read();
+    }
+
+    public ClusterReader reader() {
+        return new ClusterReader(context);
     }
 
     @Override

@@ -50,10 +50,13 @@ final class GroupAdmin {
         this.route = new CoordinatorRoute(context);
     }
 
+    /** Any group request would create the groups topic. It is listed as a failure if the client may not see it. */
+    static boolean mayHaveGroups(MetadataReplyReader all) {
+        return !all.failures().isEmpty() || all.topics().stream().anyMatch(topic -> GroupsTopic.hasId(topic.topicId()));
+    }
+
     List<String> list() {
-        // Any group request would create the groups topic. It is listed as a failure if the client may not see it.
-        final MetadataReplyReader all = metadata();
-        if (all.failures().isEmpty() && all.topics().stream().noneMatch(topic -> GroupsTopic.hasId(topic.topicId()))) {
+        if (!mayHaveGroups(metadata())) {
             return List.of();
         }
         return IntStream.range(0, GroupsTopic.PARTITIONS)

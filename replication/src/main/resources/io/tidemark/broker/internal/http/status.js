@@ -45,6 +45,8 @@ const duration = ms => inUnits(ms, {d: 86400000, h: 3600000, min: 60000, s: 1000
 /** Adds the values that are known. Returns null if there is none. */
 const sum = (rows, value) => rows.reduce((total, row) => value(row) === null ? total : total + value(row), null);
 
+const latest = rows => rows.reduce((max, row) => row.latestRecordTimeMs > max ? row.latestRecordTimeMs : max, null);
+
 /** The only way that data enters the page. Invisible characters are shown as escapes. */
 function element(tag, text = '', className = '') {
   const node = document.createElement(tag);
@@ -138,9 +140,11 @@ function addFigures(reply) {
       status: STATUSES.find(status => topic.rows.some(row => row.status === status)) ?? 'OFFLINE',
       isCompacted: policy.includes('compact'),
       hasRetention: policy.includes('delete'),
-      records: sum(topic.rows, row => row.highWatermark === null ? null : row.highWatermark - row.logStartOffset),
+      offsets: sum(topic.rows, row => row.highWatermark === null ? null : row.highWatermark - row.logStartOffset),
       rate: sum(topic.rows, row => row.rate),
-      sizeBytes: sum(topic.rows, row => row.localSizeBytes),
+      sizeBytes: sum(topic.rows, row => row.sizeBytes),
+      localSizeBytes: sum(topic.rows, row => row.localSizeBytes),
+      latestRecordTimeMs: topic.rows.every(row => row.latestRecordKnown) ? latest(topic.rows) : null,
       localRates: Object.fromEntries(LOCAL_COUNTERS.map(name =>
         [name, perSecond(topic[name], counters[name], reply.timeMs - before.timeMs)])),
     });
@@ -150,16 +154,25 @@ function addFigures(reply) {
 
 const countWith = (topic, field) => topic.rows.filter(row => row[field] !== null).length;
 
-/** Compaction leaves gaps between offsets, and a partition that did not report is missing from the sum. */
-function recordsText(topic) {
-  if (topic.records === null) return UNKNOWN;
-  const isPartial = countWith(topic, 'highWatermark') < topic.partitions;
-  const sign = topic.isCompacted && topic.records > 0 ? (isPartial ? '≈ ' : '≤ ') : (isPartial ? '≥ ' : '');
-  return sign + count(topic.records);
+/** Marks a sum from which the partitions that lack the field are missing. */
+function totalText(topic, field, text) {
+  const known = countWith(topic, field);
+  return (known > 0 && known < topic.partitions ? '≥ ' : '') + text;
 }
 
-function rateText(topic) {
-  return (topic.rate !== null && countWith(topic, 'rate') < topic.partitions ? '≥ ' : '') + rate(topic.rate);
+const offsetsText = topic => totalText(topic, 'highWatermark', count(topic.offsets));
+const rateText = topic => totalText(topic, 'rate', rate(topic.rate));
+const sizeText = topic => totalText(topic, 'sizeBytes', bytes(topic.sizeBytes));
+
+/** A producer's clock can be ahead of the broker's. */
+const ageMs = timeMs => timeMs === null ? null : Math.max(0, cluster.timeMs - timeMs);
+
+/** Where the topic has no setting, this shows the default of the serving broker. */
+function retentionText(topic) {
+  const [ms, size] = RETENTION_KEYS.map(name => Number(topic.settings[name] ?? cluster.topicDefaults[name]));
+  const isLimit = value => topic.hasRetention && value >= 0 && value < 2 ** 63;
+  return [topic.isCompacted && 'compact', isLimit(ms) && duration(ms), isLimit(size) && bytes(size)]
+      .filter(Boolean).join(', ') || 'no limit';
 }
 
 // A column has a title, a value to sort by, and a function from a row and the column's maximum to a cell.
@@ -184,10 +197,14 @@ function numberColumn(title, value, text = row => count(value(row))) {
   return {title, value, numeric: true, cell: row => element('td', text(row), 'number')};
 }
 
-/** Its title names the serving broker, whose size it shows. */
-function sizeColumn(value) {
-  return numberColumn(() => `Size on broker ${cluster.brokerId}`, value, row => bytes(value(row)));
+const sizeColumn = (title, value) => numberColumn(title, value, row => bytes(value(row)));
+
+function ageColumn(title, timeMs) {
+  return numberColumn(title, row => ageMs(timeMs(row)),
+      row => timeMs(row) === null ? UNKNOWN : `${duration(ageMs(timeMs(row)))} ago`);
 }
+
+const diskUse = broker => broker.usedBytes === null ? null : broker.usedBytes / (broker.usedBytes + broker.freeBytes);
 
 function lagColumn(title, value) {
   return {title, value, numeric: true, cell(row, max) {
@@ -284,7 +301,7 @@ class Table {
     const order = this.direction > 0 ? 'ascending' : 'descending';
     this.columns.forEach((column, index) => {
       this.headers[index].setAttribute('aria-sort', column === this.sortedBy ? order : 'none');
-      setText(this.headers[index].firstChild, typeof column.title === 'function' ? column.title() : column.title);
+      setText(this.headers[index].firstChild, column.title);
     });
     this.part('.range').textContent = rows.length ? `${start + 1}–${start + visible.length} of ${rows.length}` : 'None';
     Object.assign(this.part('.previous'), {disabled: this.page === 0, hidden: lastPage === 0});
@@ -306,6 +323,10 @@ const tables = {
     textColumn('Rack', row => row.rack || null),
     numberColumn('Leads', row => row.leaders),
     textColumn('Release', row => row.release),
+    textColumn('Kafka address', row => row.kafkaAddress),
+    sizeColumn('Logs', row => row.logBytes),
+    sizeColumn('Disk free', row => row.freeBytes),
+    numberColumn('Disk used', diskUse, row => diskUse(row) === null ? UNKNOWN : `${Math.ceil(100 * diskUse(row))} %`),
   ], statusColumn),
   ensemble: new Table('ensemble', [
     textColumn('Member', row => row.id),
@@ -322,9 +343,11 @@ const tables = {
     statusColumn,
     numberColumn('Partitions', row => row.partitions),
     numberColumn('Replicas', row => row.replicationFactor),
-    numberColumn('Records', row => row.records, recordsText),
-    numberColumn('Records/s', row => row.rate, rateText),
-    sizeColumn(row => row.sizeBytes),
+    numberColumn('Offsets', row => row.offsets, offsetsText),
+    numberColumn('Offsets/s', row => row.rate, rateText),
+    numberColumn('Size', row => row.sizeBytes, sizeText),
+    textColumn('Retention', retentionText),
+    ageColumn('Latest record', row => row.latestRecordTimeMs),
   ], statusColumn),
   partitions: new Table('partitions', [
     linkColumn('Partition', partitionName, row => row.topic),
@@ -342,6 +365,7 @@ const tables = {
     textColumn('Coordinator', row => row.coordinator),
     numberColumn('Members', row => row.members),
     groupLagColumn,
+    ageColumn('Oldest unread', row => row.oldestUnreadTimeMs),
   ], groupLagColumn),
 };
 
@@ -375,8 +399,8 @@ const topicTables = {
     replicasColumn,
     numberColumn('Log start', row => row.logStartOffset),
     numberColumn('High watermark', row => row.highWatermark),
-    numberColumn('Records/s', row => row.rate, row => rate(row.rate)),
-    sizeColumn(row => row.localSizeBytes),
+    numberColumn('Offsets/s', row => row.rate, row => rate(row.rate)),
+    sizeColumn('Size', row => row.sizeBytes),
     numberColumn('Replica lag', row => row.replicaLag),
     numberColumn('Group lag', row => row.groupLag),
   ], statusColumn),
@@ -471,8 +495,10 @@ function renderTopic(topic, matches, isShown, pageSize) {
       + (topic.partitions === 1 ? '' : 's');
   const gap = field => countWith(topic, field) < topic.partitions && `in ${ofPartitions(countWith(topic, field))}`;
   showCards('topic-cluster', [
-    ['Records', recordsText(topic), gap('highWatermark') || (topic.isCompacted && 'compaction leaves fewer')],
-    ['Records/s', rateText(topic), topic.rate === null ? 'not measured yet' : gap('rate')],
+    ['Offsets', offsetsText(topic), gap('highWatermark')
+        || (topic.isCompacted ? 'compaction leaves fewer records' : 'records and transaction markers')],
+    ['Offsets/s', rateText(topic), topic.rate === null ? 'not measured yet' : gap('rate')],
+    ['Size', sizeText(topic), gap('sizeBytes') || 'of one replica'],
     ['Partitions', count(topic.partitions)],
     ['Replicas', topic.replicationFactor, `min ISR ${topic.minIsr}`],
     ['Durability', topic.durability.toLowerCase()],
@@ -481,7 +507,7 @@ function renderTopic(topic, matches, isShown, pageSize) {
   const led = topic.rows.filter(row => row.leader === cluster.brokerId).length;
   setText(byId('local-title'), `On broker ${cluster.brokerId} only, which leads ${ofPartitions(led)}`);
   showCards('topic-local', [
-    ['Size', bytes(topic.sizeBytes), `replicas of ${ofPartitions(countWith(topic, 'localSizeBytes'))}`],
+    ['Size', bytes(topic.localSizeBytes), `replicas of ${ofPartitions(countWith(topic, 'localSizeBytes'))}`],
     ['From producers', `${bytes(localBytesIn)}/s`, `${rate(localRecordsIn)} records/s`],
     ['To consumers', `${bytes(localBytesOut)}/s`, `${rate(localRecordsOut)} records/s`],
   ]);

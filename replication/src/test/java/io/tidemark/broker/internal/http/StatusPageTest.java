@@ -9,6 +9,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.broker.internal.ClusterSample;
 import io.tidemark.image.ClusterImage;
+import io.tidemark.image.StorageReport;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.thread.Runner;
@@ -28,8 +29,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -40,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class StatusPageTest {
     private static final int PARTITIONS = 2000;
+    private static final long HOUR_MS = 3_600_000;
     private static final UUID COMPACTED = new UUID(2, 2);
     private static final TopicSettings SETTINGS = new TopicSettings(BrokerConfig.builder()
             .brokerId(1)
@@ -88,7 +92,8 @@ class StatusPageTest {
     }
 
     /** Every partition but the offline one ends at {@code end}, and every topic has had as many KiB produced. */
-    private static HttpReply status(ClusterImage image, long end, long startTimeMs, long nowMs) {
+    private static HttpReply status(ClusterImage image, long end, long startTimeMs, long elapsedMs) {
+        long nowMs = 2 * HOUR_MS + elapsedMs;
         Map<PartitionId, Long> ends = new HashMap<>();
         image.forEachPartition((id, state) -> ends.put(id, end));
         ends.remove(Images.id(1999));
@@ -111,13 +116,26 @@ class StatusPageTest {
                 List.of(group, starting),
                 true,
                 0,
-                Map.of(2, Optional.empty()));
+                Map.of(2, Optional.empty()),
+                usage(ends.keySet(), group.id(), nowMs));
         var running = new BrokerState(BrokerState.Status.RUNNING, "", Optional.empty());
         var topics = new TopicStatus(SETTINGS, Map.of(Images.id(0), 1L << 30, Images.id(1), 1L << 29), traffic);
         var self = new ClusterStatus.Self(
                 1, startTimeMs, running, Map.of("coordination.connected", 1L), topics, List.of());
         var change = new LeadershipHistory.Change(1, "orders", List.of(1500), 3, 2);
         return new ClusterStatus(self, image, sample, List.of(change), nowMs).reply();
+    }
+
+    /** Broker 1 reports the sizes of two partitions, and every record is an hour old. */
+    private static ClusterSample.Usage usage(Set<PartitionId> online, String group, long nowMs) {
+        var sizes = Map.of(Images.id(0), 2L << 30, Images.id(1), 1L << 29);
+        var storage =
+                new StorageReport(3L << 30, new StorageReport.Disk(3L << 30, 1L << 30, 5L << 30), 0, 0, "", sizes);
+        long storedMs = nowMs - HOUR_MS;
+        return new ClusterSample.Usage(
+                Map.of(1, storage),
+                online.stream().collect(Collectors.toMap(id -> id, id -> storedMs)),
+                Map.of(group, storedMs));
     }
 
     @BeforeEach
@@ -160,7 +178,7 @@ class StatusPageTest {
         assertTrue(notices.contains("cannot read a broker's state: broker=2, address=host:2"), notices);
         assertTrue(notices.contains("no leader for orders-1999: [waiting]"), notices);
         assertTrue(notices.contains("starting is stuck in orders-778 before its first commit, for at least 1 min"));
-        assertEquals("starting|Stable, stuck|orders|1|1|9", browser.evaluate(row("groups", 0)));
+        assertEquals("starting|Stable, stuck|orders|1|1|9|–", browser.evaluate(row("groups", 0)));
         assertEquals("25", browser.evaluate(select("#partitions tbody") + ".rows.length"));
         assertEquals("orders-1999|offline[waiting]|–|123|–|–|–", browser.evaluate(row("partitions", 0)));
         assertEquals("orders-1500|below min ISR|2|123|500|400|–", browser.evaluate(row("partitions", 1)));
@@ -172,8 +190,11 @@ class StatusPageTest {
     }
 
     private void checkNamesAreText() throws Exception {
-        assertEquals("2|running|host:2|" + Images.MARKUP + "|1|0.5 or earlier", browser.evaluate(row("brokers", 2)));
-        assertEquals(Images.MARKUP + "\\u000a\\u202e|Stable|orders|1|2|300", browser.evaluate(row("groups", 1)));
+        assertEquals(
+                "2|running|host:2|" + Images.MARKUP + "|1|0.5 or earlier|–|–|–|–", browser.evaluate(row("brokers", 2)));
+        assertTrue(browser.evaluate(row("brokers", 1)).endsWith("|3 GiB|1 GiB|75 %"));
+        assertEquals(
+                Images.MARKUP + "\\u000a\\u202e|Stable|orders|1|2|300|1 h ago", browser.evaluate(row("groups", 1)));
         assertEquals("0 undefined", browser.evaluate("document.images.length + ' ' + window.injected"));
     }
 
@@ -212,8 +233,10 @@ class StatusPageTest {
         go("#");
         browser.evaluate(select("#topics a") + ".focus()");
         show(status(withMoreTopics(COMPACTED), 700, 0, 2001), "700");
-        assertEquals("orders|offline|2,000|3|≥ 1,399,200|≥ 99,950|1.5 GiB", browser.evaluate(row("topics", 0)));
-        assertEquals("constructor|online|1|3|≤ 700|–|–", browser.evaluate(row("topics", 1)));
+        assertEquals(
+                "orders|offline|2,000|3|≥ 1,399,200|≥ 99,950|≥ 2.5 GiB|7 d, 1 GiB|–",
+                browser.evaluate(row("topics", 0)));
+        assertEquals("constructor|online|1|3|700|–|–|compact|1 h ago", browser.evaluate(row("topics", 1)));
         for (int direction = 0; direction < 2; direction++) {
             click("#topics th button");
             assertTrue(browser.evaluate(row("topics", 2)).startsWith("__groups|onlineinternal|"));
@@ -229,13 +252,14 @@ class StatusPageTest {
                 "true false",
                 browser.evaluate(select("#topics") + ".hidden + ' ' + " + select("#settings") + ".hidden"));
         assertTrue(browser.evaluate(text("#topic-cluster")).contains("≥ 1,399,200in 1,999 of 2,000 partitions"));
+        assertTrue(browser.evaluate(text("#topic-cluster")).startsWith("Offsets"));
         assertEquals("On broker 1 only, which leads 1,998 of 2,000 partitions", browser.evaluate(text("#local-title")));
         assertEquals(
                 "Size1.5 GiBreplicas of 2 of 2,000 partitionsFrom producers50 KiB/s50 records/s"
                         + "To consumers0 B/s0 records/s",
                 browser.evaluate(text("#topic-local")));
         assertEquals("1999|offline[waiting]|–|123|–|–|–|–|–|–", browser.evaluate(row("topic-partitions", 0)));
-        assertEquals("0|online|1|123|100|700|50|1 GiB|–|–", browser.evaluate(row("topic-partitions", 3)));
+        assertEquals("0|online|1|123|100|700|50|2 GiB|–|–", browser.evaluate(row("topic-partitions", 3)));
         assertEquals(Images.MARKUP + "\\u000a\\u202e|Stable|2|300", browser.evaluate(row("topic-groups", 1)));
         assertEquals("starting|Stable, stuck|1|9", browser.evaluate(row("topic-groups", 0)));
         assertTrue(browser.evaluate(text("#settings")).contains("retention.bytes1073741824 (1 GiB)broker 1"));

@@ -1,13 +1,13 @@
-package io.tidemark.client.internal;
+package io.tidemark.client.internal.admin;
 
-import io.tidemark.client.Client;
-import io.tidemark.client.internal.admin.DescribeBrokerCall;
 import io.tidemark.client.internal.agent.Call;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.CoordinatorRoute;
 import io.tidemark.client.internal.agent.GroupCall;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.client.internal.support.Deadlines;
+import io.tidemark.group.ConsumerProtocol;
+import io.tidemark.image.StorageReport;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
@@ -27,11 +27,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Bulk reads for monitoring. Unlike the admin's, their requests run concurrently, and one that fails leaves only a gap
+ * Bulk reads for monitoring. Their requests run concurrently, and one that fails leaves only a gap
  * in the result. The methods block.
  */
 public final class ClusterReader {
@@ -49,14 +52,14 @@ public final class ClusterReader {
      * Values under the keys of their partitions. Log start offsets of 0 are left out. Brokers of release 0.1
      * report no replica lag.
      */
-    public record Progress<K>(Map<K, Long> logStarts, Map<K, Long> highWatermarks, Map<K, Long> replicaLags) {}
-
-    private ClusterReader(ClientAgent.Context context) {
-        this.context = context;
+    public record Progress<K>(Map<K, Long> logStarts, Map<K, Long> highWatermarks, Map<K, Long> replicaLags) {
+        public long logStart(K partition) {
+            return logStarts.getOrDefault(partition, 0L);
+        }
     }
 
-    public static ClusterReader of(Client client) {
-        return new ClusterReader(((TidemarkClient) client).agent().started().join());
+    ClusterReader(ClientAgent.Context context) {
+        this.context = context;
     }
 
     /**
@@ -116,6 +119,17 @@ public final class ClusterReader {
         return new Groups(silent.isEmpty(), unread.get());
     }
 
+    /** Returns the topics that the members of a described group subscribe to. */
+    public static List<String> subscribedTopics(GroupReply description) {
+        if (!description.group().protocolType().equals(ConsumerProtocol.TYPE)) {
+            return List.of();
+        }
+        return description.members().stream()
+                .flatMap(member -> ConsumerProtocol.decodeSubscription(member.subscription()).stream())
+                .distinct()
+                .toList();
+    }
+
     public <K> Progress<K> progress(Map<K, TopicPartition> partitions) {
         final Map<K, OffsetsCall> calls = new HashMap<>();
         partitions.forEach((key, name) ->
@@ -148,10 +162,31 @@ public final class ClusterReader {
                         id -> id, id -> Optional.ofNullable(replies.get(id)).map(DescribeBrokerCall.Reply::counters)));
     }
 
-    /** Returns the results of the calls that succeed. */
+    /** Asks these brokers what they store, without blocking. The supplier waits, and leaves out those that fail. */
+    public Supplier<Map<Integer, StorageReport>> storage(Set<Integer> brokers) {
+        final Map<Integer, StorageCall> calls = new HashMap<>();
+        brokers.forEach(id -> calls.put(id, new StorageCall(id, deadlineNs())));
+        start(calls);
+        return () -> await(calls);
+    }
+
+    /** Looks up what is wanted of the partitions that have a name. */
+    public <K> void read(RecordTimes<K> times, Function<K, @Nullable TopicPartition> names) {
+        askAll(times.calls(names, context, deadlineNs())).forEach(times::onReply);
+    }
+
     private <K, T> Map<K, T> askAll(Map<K, ? extends Call<T>> calls) {
-        final List<Call<T>> all = List.copyOf(calls.values());
+        start(calls);
+        return await(calls);
+    }
+
+    private void start(Map<?, ? extends Call<?>> calls) {
+        final List<Call<?>> all = List.copyOf(calls.values());
         context.agent().execute(() -> all.forEach(context.calls()::add));
+    }
+
+    /** Returns the results of the calls that succeed. */
+    private <K, T> Map<K, T> await(Map<K, ? extends Call<T>> calls) {
         final Map<K, T> results = new HashMap<>();
         calls.forEach((key, call) -> {
             if (context.agent().await(call.result().handle((result, failure) -> failure == null))) {

@@ -1,0 +1,153 @@
+package io.tidemark.client.internal.admin;
+
+import io.tidemark.client.ClusterDescription;
+import io.tidemark.client.ConsumerGroupLags;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.agent.MetadataReplyReader;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.partition.PartitionId;
+import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupsTopic;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.ObjLongConsumer;
+import java.util.stream.IntStream;
+
+/** One admin call for the lag of all groups. A group lags in every partition of each topic that it reads. */
+final class LagAdmin {
+    /** {@code committed} has an offset for each partition of a topic, which is 0 where the group has none. */
+    private record Group(String id, String state, int members, Map<UUID, long[]> committed) {
+        void forEachOffset(ObjLongConsumer<PartitionId> action) {
+            committed.forEach((topicId, offsets) -> {
+                for (int number = 0; number < offsets.length; number++) {
+                    action.accept(new PartitionId(topicId, number), offsets[number]);
+                }
+            });
+        }
+    }
+
+    /** Adds up the partitions of one group. */
+    private static final class Total {
+        private long lag;
+        private long oldestMs = Long.MAX_VALUE;
+        private boolean hasAllEnds = true;
+    }
+
+    private final ClusterReader reader;
+    private final MetadataReplyReader metadata;
+    private final Map<String, TopicDescription> byName = new HashMap<>();
+    private final Map<UUID, TopicDescription> byId = new HashMap<>();
+
+    /** Written by the client's thread while the caller waits for the groups. */
+    private final List<Group> groups = new ArrayList<>();
+
+    LagAdmin(ClusterReader reader, MetadataReplyReader metadata) {
+        this.reader = reader;
+        this.metadata = metadata;
+        for (TopicDescription topic : metadata.topics()) {
+            byName.put(topic.name(), topic);
+            byId.put(topic.topicId(), topic);
+        }
+    }
+
+    ConsumerGroupLags read() {
+        if (!GroupAdmin.mayHaveGroups(metadata)) {
+            return new ConsumerGroupLags(List.of(), true);
+        }
+        // Commits are read first, so that they are not ahead of the high watermarks.
+        final List<Integer> coordinated = withCoordinator();
+        final boolean isComplete =
+                reader.groups(coordinated, this::add).isComplete() && coordinated.size() == GroupsTopic.PARTITIONS;
+        final Map<PartitionId, TopicPartition> names = UsageAdmin.online(
+                metadata.cluster(),
+                metadata.topics().stream()
+                        .filter(topic ->
+                                groups.stream().anyMatch(group -> group.committed.containsKey(topic.topicId())))
+                        .toList());
+        final ClusterReader.Progress<PartitionId> progress = reader.progress(names);
+        final RecordTimes<PartitionId> times = new RecordTimes<>();
+        groups.forEach(group -> group.forEachOffset((id, committed) -> {
+            final long position = Math.max(committed, progress.logStart(id));
+            final long end = progress.highWatermarks().getOrDefault(id, 0L);
+            if (position < end) {
+                times.want(id, end, position);
+            }
+        }));
+        reader.read(times, names::get);
+        return new ConsumerGroupLags(
+                groups.stream()
+                        .sorted(Comparator.comparing(Group::id))
+                        .map(group -> lagOf(group, progress, times))
+                        .toList(),
+                isComplete);
+    }
+
+    /** Returns the partitions of the groups topic that have a leader, or all if the client may not see that topic. */
+    private List<Integer> withCoordinator() {
+        final ClusterDescription cluster = metadata.cluster();
+        final TopicDescription topic = byName.get(GroupsTopic.NAME);
+        return IntStream.range(0, GroupsTopic.PARTITIONS)
+                .filter(number -> topic == null
+                        || number >= topic.partitions().size()
+                        || !cluster.isOffline(topic.partitions().get(number)))
+                .boxed()
+                .toList();
+    }
+
+    private boolean add(GroupReply reply) {
+        final Map<UUID, long[]> committed = new HashMap<>();
+        for (GroupOffset offset : reply.offsets()) {
+            final TopicDescription topic = byId.get(offset.topicId());
+            if (topic != null
+                    && offset.offset() >= 0
+                    && offset.partition() < topic.partitions().size()) {
+                offsetsIn(topic, committed)[offset.partition()] = offset.offset();
+            }
+        }
+        for (String name : ClusterReader.subscribedTopics(reply)) {
+            final TopicDescription topic = byName.get(name);
+            if (topic != null) {
+                offsetsIn(topic, committed);
+            }
+        }
+        return groups.add(new Group(
+                reply.group().group(), reply.group().state(), reply.members().size(), committed));
+    }
+
+    private static long[] offsetsIn(TopicDescription topic, Map<UUID, long[]> committed) {
+        return committed.computeIfAbsent(
+                topic.topicId(), id -> new long[topic.partitions().size()]);
+    }
+
+    private static ConsumerGroupLags.Group lagOf(
+            Group group, ClusterReader.Progress<PartitionId> progress, RecordTimes<PartitionId> times) {
+        final Total total = new Total();
+        group.forEachOffset((id, committed) -> {
+            final long position = Math.max(committed, progress.logStart(id));
+            final Long end = progress.highWatermarks().get(id);
+            if (end == null) {
+                total.hasAllEnds = false;
+                return;
+            }
+            final long recordEnd = times.recordEnd(id) == RecordTimes.NONE ? end : times.recordEnd(id);
+            if (position < recordEnd) {
+                total.lag += recordEnd - position;
+                // An unknown timestamp is negative, and so makes the minimum unknown too.
+                total.oldestMs = Math.min(total.oldestMs, times.timestampFrom(id, position));
+            }
+        });
+        final boolean hasOldest = total.hasAllEnds && total.lag > 0 && total.oldestMs >= 0;
+        return new ConsumerGroupLags.Group(
+                group.id,
+                group.state,
+                group.members,
+                total.hasAllEnds ? total.lag : null,
+                hasOldest ? Instant.ofEpochMilli(total.oldestMs) : null);
+    }
+}

@@ -1,0 +1,59 @@
+package io.tidemark.client.internal.admin;
+
+import io.tidemark.client.TidemarkException;
+import io.tidemark.client.internal.agent.BrokerConnection;
+import io.tidemark.client.internal.agent.BrokerConnections;
+import io.tidemark.client.internal.agent.Call;
+import io.tidemark.client.internal.agent.HostPort;
+import io.tidemark.client.internal.agent.MetadataSnapshot;
+import io.tidemark.image.StorageReport;
+import io.tidemark.transport.Frame;
+import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.MessageReader;
+import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.sbe.StorageReplyDecoder;
+import org.jspecify.annotations.Nullable;
+
+/** Asks one broker what it stores. Fails at once if the broker is not registered. */
+final class StorageCall extends Call<StorageReport> {
+    private final int broker;
+
+    StorageCall(int broker, long deadlineNs) {
+        super("asking for the storage of broker " + broker, deadlineNs);
+        this.broker = broker;
+    }
+
+    @Override
+    protected @Nullable BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs) {
+        final HostPort address = view.address(broker);
+        if (address == null) {
+            giveUp("failed, because it is not registered");
+            return null;
+        }
+        return connections.connection(address);
+    }
+
+    @Override
+    protected int sinceVersion() {
+        return StorageReport.SINCE_VERSION;
+    }
+
+    @Override
+    protected void encode(MessageWriter writer, long correlationId) {
+        writer.storageRequest().correlationId(correlationId).brokerId(broker);
+    }
+
+    @Override
+    protected void decode(MessageReader messages, Frame frame) {
+        final StorageReplyDecoder reply =
+                messages.storageReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        final ErrorCode code = ErrorCode.of(reply.code());
+        if (code == ErrorCode.NONE) {
+            complete(StorageReport.decode(reply));
+        } else if (code.retriable()) {
+            retry(code, code + ": " + code.text());
+        } else {
+            fail(new TidemarkException(code, code.text() + ": broker=" + broker, null));
+        }
+    }
+}
