@@ -63,12 +63,12 @@ interface LocalQueue {
 
         @Override
         public int relay(Consumer<byte[]> destination) throws InterruptedException {
+            long start = tail.position();
+            tail.poll(record -> destination.accept(record.value()), BATCH, WAIT);
             if (System.nanoTime() - nextDeletionNs >= 0) {
                 log.positions().deleteConsumedRecords();
                 nextDeletionNs = System.nanoTime() + deletionIntervalNs;
             }
-            long start = tail.position();
-            tail.poll(record -> destination.accept(record.value()), BATCH, WAIT);
             if (tail.position() > start) {
                 log.positions().commit("relay", tail.position());
             }

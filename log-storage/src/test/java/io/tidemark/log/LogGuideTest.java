@@ -43,6 +43,17 @@ class LogGuideTest {
         }
     }
 
+    // One thread that fills the queue and drains it in turn would otherwise find it still full.
+    @Test
+    @Tag("slow")
+    void shouldFreeTheSpaceOfADrainedOutbox() throws IOException, InterruptedException {
+        final String drain = "while (outbox.relay((offset, message) -> {}) > 0) {}"
+                + " System.out.println(outbox.log.logStartOffset());";
+        final String source = source("Outbox").replaceFirst("outbox\\.relay\\(.*", drain);
+
+        assertEquals("1\n", run("Outbox", source, directory.resolve("messages").toString()));
+    }
+
     @Test
     @Tag("slow")
     void shouldArchiveAndRestoreALog() throws IOException, InterruptedException {
@@ -67,7 +78,11 @@ class LogGuideTest {
     }
 
     private String run(String name, String argument) throws IOException, InterruptedException {
-        final Path program = Files.writeString(directory.resolve(name + ".java"), source(name));
+        return run(name, source(name), argument);
+    }
+
+    private String run(String name, String source, String argument) throws IOException, InterruptedException {
+        final Path program = Files.writeString(directory.resolve(name + ".java"), source);
         final String classPath = placeOf(Log.class) + ":" + placeOf(DirectBuffer.class);
         final int compiled = ToolProvider.getSystemJavaCompiler()
                 .run(null, null, null, "-proc:none", "-cp", classPath, "-d", directory.toString(), program.toString());
