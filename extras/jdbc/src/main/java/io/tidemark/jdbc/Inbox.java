@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,6 +65,21 @@ public final class Inbox implements AutoCloseable {
         void handle(Connection connection, Message<T> message) throws Exception;
     }
 
+    /**
+     * Handles the new messages of a batch in one database transaction.
+     *
+     * @param <T> the type of values
+     */
+    @FunctionalInterface
+    public interface BatchHandler<T> {
+        /**
+         * Like {@link Handler#handle}, for one or more messages of one partition.
+         *
+         * @throws Exception to roll back, and fail the whole batch
+         */
+        void handle(Connection connection, List<Message<T>> messages) throws Exception;
+    }
+
     private final DataSource source;
     private final Database database;
     private final InboxTable table;
@@ -106,16 +122,31 @@ public final class Inbox implements AutoCloseable {
 
     /** Starts a listener that handles each new record in a transaction. An outage of the database uses no attempts. */
     public <T> Listener start(Listener.Builder<T> listener, Handler<T> handler) {
-        return listener.temporaryIf(this::isOutage).start(message -> {
-            try (Connection connection = connect();
-                    Transaction transaction = new Transaction(connection)) {
-                if (add(connection, message.group(), message.record())) {
-                    handler.handle(connection, withoutSends(message));
-                    verify(connection, message.group(), message.record());
-                }
-                transaction.commit();
+        BatchHandler<T> single = (connection, messages) -> handler.handle(connection, messages.get(0));
+        return listener.temporaryIf(this::isOutage).start(message -> apply(List.of(message), single));
+    }
+
+    /** Like {@link #start}, with one transaction for each {@linkplain Listener.Builder#startBatches batch}. */
+    public <T> Listener startBatches(Listener.Builder<T> listener, int sizeMax, BatchHandler<T> handler) {
+        return listener.temporaryIf(this::isOutage).startBatches(sizeMax, messages -> apply(messages, handler));
+    }
+
+    private <T> void apply(List<Message<T>> messages, BatchHandler<T> handler) throws Exception {
+        try (Connection connection = connect();
+                Transaction transaction = new Transaction(connection)) {
+            String group = messages.get(0).group();
+            boolean[] isNew = addAll(
+                    connection, group, messages.stream().map(Message::record).toList());
+            List<Message<T>> added = IntStream.range(0, isNew.length)
+                    .filter(index -> isNew[index])
+                    .mapToObj(index -> withoutSends(messages.get(index)))
+                    .toList();
+            if (!added.isEmpty()) {
+                handler.handle(connection, added);
+                verify(connection, group, added.get(0).record());
             }
-        });
+            transaction.commit();
+        }
     }
 
     private Connection connect() throws SQLException {

@@ -93,6 +93,30 @@ class InboxTest extends DatabaseCase {
         await(4, () -> bills().size());
     }
 
+    @Test
+    void shouldHandleTheNewRecordsOfBatchesAndWaitInAnOutage() {
+        String dead = name + ".dead";
+        client.admin().createTopic(dead, 1, 1);
+        OutboxId id = new OutboxId(UUID.randomUUID());
+        List.of(withId(topic.record("k", "a"), id), withId(topic.record("k", "a"), id), topic.record("k", "b"))
+                .forEach(record -> producer.send(record).join());
+        AtomicInteger calls = new AtomicInteger();
+
+        Listener listener = closing(inbox.startBatches(
+                client.listen(topic, "g").attempts(1).deadLetters(dead), 10, (connection, messages) -> {
+                    for (Message<String> message : messages) {
+                        bill(connection, message);
+                    }
+                    if (calls.incrementAndGet() <= 3) {
+                        throw new SQLException("the connection has failed", "08006");
+                    }
+                }));
+
+        awaitHandled(3, listener);
+        assertEquals(List.of("g a", "g b"), bills());
+        assertEquals(List.of(), records(dead));
+    }
+
     private static ProducerRecord withId(ProducerRecord record, OutboxId id) {
         return record.withHeaders(List.of(id.toHeader(record)));
     }
