@@ -43,6 +43,7 @@ final class LatestRecords {
         private long from;
         private long to;
         private long earliestTime = Long.MAX_VALUE;
+        private int ranked;
         private boolean hasEnough;
 
         Search(TopicPartition name, long start, long end) {
@@ -63,7 +64,7 @@ final class LatestRecords {
             .thenComparingInt(ranked -> ranked.record.partition()));
     private long bytes;
 
-    /** The search fails if no partition advances for {@code timeout}, or if it would hold more than {@code bytesMax}. */
+    /** The search fails if no partition advances for {@code timeout}, or if it holds more than {@code bytesMax}. */
     LatestRecords(
             Consumer consumer,
             Function<Consumer, List<ConsumedRecord>> poll,
@@ -84,9 +85,9 @@ final class LatestRecords {
                 .forEach((name, end) -> searches.put(
                         name.partition(), new Search(name, Objects.requireNonNull(starts.get(name)), end)));
         // With two more offsets, the first window usually reaches past a marker, and to a record that is too old.
-        for (long length = count / Math.max(1, partitions.size()) + 2; ; length *= WINDOW_GROWTH) {
+        for (long length = count / Math.max(1, partitions.size()) + 2L; ; length *= WINDOW_GROWTH) {
             Map<Integer, Search> open = new HashMap<>(searches);
-            open.values().removeIf(search -> search.hasEnough || search.from <= search.start);
+            open.values().removeIf(search -> search.hasEnough || search.ranked == count || search.from <= search.start);
             if (open.isEmpty()) {
                 return latest.stream().map(Ranked::record).toList();
             }
@@ -132,12 +133,16 @@ final class LatestRecords {
         }
         search.window.addLast(record);
         bytes += sizeOf(record);
-        if (search.window.size() > count) {
+        // If this record is too old, so are all before it in its partition.
+        boolean isTooOld =
+                latest.size() == count && Math.min(search.earliestTime, record.timestamp()) < latest.first().time;
+        while (search.window.size() > (isTooOld ? 0 : count - search.ranked)) {
             bytes -= sizeOf(search.window.removeFirst());
+            search.hasEnough = true;
         }
         if (bytes > bytesMax) {
             throw new CommandFailure("the latest records do not fit into memory: last=" + count + ", limit="
-                    + Cells.size(bytesMax) + "; ask for fewer, or read from a time with --from, such as --from 15m");
+                    + Cells.size(bytesMax) + "; ask for fewer, or use --from 15m --timeout 5s instead");
         }
     }
 
@@ -147,6 +152,7 @@ final class LatestRecords {
             ConsumedRecord record = search.window.removeLast();
             search.earliestTime = Math.min(search.earliestTime, record.timestamp());
             latest.add(new Ranked(search.earliestTime, record));
+            search.ranked++;
             if (latest.size() > count) {
                 ConsumedRecord dropped =
                         Objects.requireNonNull(latest.pollFirst()).record();
