@@ -28,10 +28,10 @@ import picocli.CommandLine.Option;
 /** {@code tidemark cluster describe}. */
 @Command(
         name = "describe",
-        description =
-                "Shows brokers and their releases, the controller, the members of an embedded ZooKeeper,"
-                        + " and the partitions that need attention: offline, below their"
-                        + " minimum of in-sync replicas, under-replicated, or being reassigned. With --long, also each broker's disk space.")
+        description = "Shows brokers and their releases, the controller, the members of an embedded ZooKeeper,"
+                + " and the partitions that need attention: offline, below their"
+                + " minimum of in-sync replicas, under-replicated, or being reassigned."
+                + " With --long, also each broker's disk space.")
 final class ClusterDescribeCommand extends ClientCommand implements Callable<Integer> {
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
 

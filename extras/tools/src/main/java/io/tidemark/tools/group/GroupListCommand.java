@@ -58,8 +58,8 @@ final class GroupListCommand extends ClientCommand implements Runnable {
         }
         if (!lags.isComplete()) {
             out().flush();
-            err().println(
-                            "warning: groups may be missing, because a coordinator did not reply; check 'cluster describe'");
+            err().println("warning: groups may be missing, because a coordinator did not reply;"
+                    + " check 'cluster describe'");
         }
     }
 
