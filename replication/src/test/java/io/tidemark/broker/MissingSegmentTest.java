@@ -46,6 +46,9 @@ final class MissingSegmentTest {
     @Test
     void shouldGiveTheConsumerAnErrorIfThereIsNoOtherReplica() throws IOException {
         fill(List.of(1));
+        // Without this snapshot, the broker needs the missing segment for its producers, and cannot open the log.
+        Path snapshot = cluster.directory(1).resolve("t-0/00000000000000000003.snapshot");
+        Cluster.await("the producers' snapshot", () -> Files.exists(snapshot));
         removeSegment(1);
         cluster.start(1);
 
