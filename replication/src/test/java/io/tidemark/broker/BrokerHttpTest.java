@@ -17,6 +17,7 @@ import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.client.TopicUsage;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metrics.Metric;
 import io.tidemark.security.ClientAuth;
@@ -144,6 +145,14 @@ class BrokerHttpTest {
                     "\"id\":" + name,
                     "\"rack\":" + name,
                     "\"topics\":[\"t\"],\"lag\":1,\"topicLags\":{\"t\":1}");
+            // Broker 1 has no replica of the topic, so these come from its leader.
+            TopicUsage usage = client.admin().topicUsage(List.of("t")).get(0);
+            long sentMs = usage.latestRecord().toEpochMilli();
+            awaitBody(
+                    http,
+                    "/api/cluster",
+                    "\"sizeBytes\":" + usage.sizeBytes() + ",\"latestRecordTimeMs\":" + sentMs,
+                    "\"oldestUnreadTimeMs\":" + sentMs);
             checkTopicFigures(http, http(cluster.broker(3)));
             int coordinator = client.admin().describeConsumerGroup(HOSTILE).coordinator();
             awaitBody(

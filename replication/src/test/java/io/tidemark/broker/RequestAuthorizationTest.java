@@ -11,11 +11,9 @@ import io.tidemark.client.BrokerUsage;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.TopicUsage;
-import io.tidemark.image.StorageReport;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.Durability;
-import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.security.Authorizer;
@@ -243,11 +241,9 @@ class RequestAuthorizationTest {
             policy = (principal, right, type, name) -> right == Right.DESCRIBE && !name.equals("secret");
             assertNotNull(guest.admin().topicUsage(List.of()).get(0).sizeBytes());
             DirectBuffer reply = raw.ask(everyRequest().get("StorageRequest"));
-            assertEquals(
-                    Set.of(new PartitionId(topicId, 0)),
-                    StorageReport.decode(reader.storageReply(reply, 0, reply.capacity()))
-                            .sizes()
-                            .keySet());
+            var replicas = reader.storageReply(reply, 0, reply.capacity()).replicas();
+            assertEquals(1, replicas.count());
+            assertEquals(topicId.getLeastSignificantBits(), replicas.next().topicIdLow());
         }
     }
 

@@ -9,8 +9,11 @@ import io.tidemark.security.ResourceType;
 import io.tidemark.security.internal.Caller;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.sbe.GroupSizeEncodingDecoder;
+import io.tidemark.wire.sbe.StorageReplyEncoder;
 import io.tidemark.wire.sbe.StorageRequestDecoder;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Predicate;
@@ -34,16 +37,46 @@ final class StorageReplies {
                     topicId -> image.topic(topicId)
                             .filter(topic -> caller == null || caller.maySee(ResourceType.TOPIC, topic.name()))
                             .isPresent());
-            // A writer never shrinks, so this reply has its own.
-            MessageWriter writer = new MessageWriter();
-            context.conductor().storage().encode(writer, correlationId, ErrorCode.NONE, isVisible);
-            source.send(writer.buffer(), 0, writer.length());
+            send(source, correlationId, ErrorCode.NONE, context.conductor().storage(), isVisible);
         }
     }
 
     static void reject(InboundConnection source, long correlationId, ErrorCode code) {
+        send(source, correlationId, code, StorageReport.NONE, id -> false);
+    }
+
+    /** Sends the sizes of the visible replicas that fit into one message. */
+    private static void send(
+            InboundConnection source,
+            long correlationId,
+            ErrorCode code,
+            StorageReport report,
+            Predicate<PartitionId> isVisible) {
+        List<Map.Entry<PartitionId, Long>> visible = report.sizes().entrySet().stream()
+                .filter(replica -> isVisible.test(replica.getKey()))
+                .limit(GroupSizeEncodingDecoder.numInGroupMaxValue())
+                .toList();
+        // A writer never shrinks, so this reply has its own.
         MessageWriter writer = new MessageWriter();
-        StorageReport.NONE.encode(writer, correlationId, code, id -> false);
+        StorageReplyEncoder reply = writer.storageReply()
+                .correlationId(correlationId)
+                .code(code.code())
+                .logBytes(report.logBytes())
+                .usedBytes(report.disk().usedBytes())
+                .freeBytes(report.disk().freeBytes())
+                .capacityBytes(report.disk().capacityBytes())
+                .retentionMs(report.retentionMs())
+                .retentionBytes(report.retentionBytes());
+        StorageReplyEncoder.ReplicasEncoder replicas = reply.replicasCount(visible.size());
+        for (Map.Entry<PartitionId, Long> replica : visible) {
+            UUID topicId = replica.getKey().topicId();
+            replicas.next()
+                    .topicIdHigh(topicId.getMostSignificantBits())
+                    .topicIdLow(topicId.getLeastSignificantBits())
+                    .partition(replica.getKey().partition())
+                    .sizeBytes(replica.getValue());
+        }
+        reply.kafkaAddress(report.kafkaAddress());
         source.send(writer.buffer(), 0, writer.length());
     }
 }

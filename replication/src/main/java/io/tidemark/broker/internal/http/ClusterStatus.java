@@ -309,14 +309,14 @@ final class ClusterStatus {
                         .collect(Collectors.toCollection(TreeSet::new)));
         long total = lags.values().stream().reduce(ClusterStatus::addLags).orElse(ClusterSample.UNKNOWN);
         Json.numberOrNull(json, "lag", total);
-        Map<String, Long> oldest = total > 0 ? sample.usage().oldestUnread() : Map.of();
-        Json.numberOrNull(json, "oldestUnreadTimeMs", oldest.getOrDefault(group.id(), ClusterSample.UNKNOWN));
         json.writeObjectFieldStart("topicLags");
         for (Map.Entry<String, Long> lag : lags.entrySet()) {
             Json.numberOrNull(json, lag.getKey(), lag.getValue());
         }
         json.writeEndObject();
         writeStuck(json, group.stuck());
+        Map<String, Long> oldest = total > 0 ? sample.usage().oldestUnread() : Map.of();
+        Json.numberOrNull(json, "oldestUnreadTimeMs", oldest.getOrDefault(group.id(), ClusterSample.UNKNOWN));
     }
 
     /** Names the partition that has waited longest. */

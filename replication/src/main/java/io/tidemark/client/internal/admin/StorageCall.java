@@ -7,11 +7,16 @@ import io.tidemark.client.internal.agent.Call;
 import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.image.StorageReport;
+import io.tidemark.partition.PartitionId;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.StorageReplyDecoder;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Asks one broker what it stores. Fails at once if the broker is not registered. */
@@ -49,11 +54,26 @@ final class StorageCall extends Call<StorageReport> {
                 messages.storageReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.NONE) {
-            complete(StorageReport.decode(reply));
+            complete(report(reply));
         } else if (code.retriable()) {
             retry(code, code + ": " + code.text());
         } else {
             fail(new TidemarkException(code, code.text() + ": broker=" + broker, null));
         }
+    }
+
+    private static StorageReport report(StorageReplyDecoder reply) {
+        final Map<PartitionId, Long> sizes = new HashMap<>();
+        for (StorageReplyDecoder.ReplicasDecoder replica : reply.replicas()) {
+            final UUID topicId = new UUID(replica.topicIdHigh(), replica.topicIdLow());
+            sizes.put(new PartitionId(topicId, replica.partition()), replica.sizeBytes());
+        }
+        return new StorageReport(
+                reply.logBytes(),
+                new StorageReport.Disk(reply.usedBytes(), reply.freeBytes(), reply.capacityBytes()),
+                reply.retentionMs(),
+                reply.retentionBytes(),
+                reply.kafkaAddress(),
+                Collections.unmodifiableMap(sizes));
     }
 }
