@@ -63,8 +63,8 @@ class CommandErrorsTest {
                 "--from",
                 "17");
         assertUsage(
-                "tidemark consume: --from must be beginning, end, an offset or a time such as 2026-01-31T08:00:00Z:"
-                        + " from=-1; see 'tidemark consume --help'",
+                "tidemark consume: --from must be beginning, end, an offset or a time such as 2026-01-31T08:00:00Z"
+                        + " or 15m: from=-1; see 'tidemark consume --help'",
                 "consume",
                 "--brokers",
                 "127.0.0.1:1",
