@@ -46,11 +46,6 @@ public final class PartitionFollower {
         highWatermark = clamp(localHighWatermark);
     }
 
-    /** Returns whether a reply belongs to the current epoch. */
-    public boolean accepts(int repliedEpoch) {
-        return repliedEpoch == leaderEpoch;
-    }
-
     public void onAppended(long newLogEndOffset) {
         if (newLogEndOffset < logEndOffset) {
             throw new IllegalArgumentException("an append cannot lower the log end: partition=" + id + ", logEndOffset="
@@ -100,10 +95,6 @@ public final class PartitionFollower {
         // A loss covers only the records of earlier epochs.
         return loss.leaderEpoch() <= 0
                 || local.endOffsetForEpoch(loss.leaderEpoch() - 1).endOffset() < highWatermark;
-    }
-
-    public int leaderEpoch() {
-        return leaderEpoch;
     }
 
     public long highWatermark() {

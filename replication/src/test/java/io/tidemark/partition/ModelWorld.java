@@ -1,5 +1,6 @@
 package io.tidemark.partition;
 
+import io.tidemark.fetch.ReplyFilter;
 import io.tidemark.conductor.IsrWrites;
 import io.tidemark.conductor.controller.ControllerWrites;
 import io.tidemark.image.BrokerRegistration;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A model of one partition on three brokers, small enough to explore every order of events. It only delivers messages;
  * production code makes the decisions: {@link PartitionRole}, {@link PartitionLeader}, {@link PartitionFollower}, and
- * the code behind {@link IsrWrites}, {@link ControllerWrites} and {@link MemoryLog}.
+ * the code behind {@link ReplyFilter}, {@link IsrWrites}, {@link ControllerWrites} and {@link MemoryLog}.
  */
 final class ModelWorld {
     static final int BROKERS = 3;
@@ -45,7 +46,9 @@ final class ModelWorld {
         /** A follower of an FSYNCED topic fetches before its fsync. */
         ASK_BEFORE_FORCE,
         /** A leader of an FSYNCED topic counts unflushed records. */
-        COUNT_BEFORE_FORCE
+        COUNT_BEFORE_FORCE,
+        /** A follower applies a reply of an earlier epoch. */
+        REPLY_OF_ANY_EPOCH
     }
 
     /** A fetch reply in flight. */
@@ -100,7 +103,11 @@ final class ModelWorld {
         private PartitionRole role = PartitionRole.NONE;
         private @Nullable PartitionLeader leader;
         private @Nullable PartitionFollower follower;
+        private @Nullable ReplyFilter filter;
         private @Nullable Reply reply;
+        /** A reply that was still in flight when a new epoch began. */
+        private @Nullable Reply lateReply;
+
         private @Nullable Write write;
         private boolean knowsBrokers;
 
@@ -142,7 +149,9 @@ final class ModelWorld {
             role = PartitionRole.NONE;
             leader = null;
             follower = null;
+            filter = null;
             reply = null;
+            lateReply = null;
         }
     }
 
@@ -252,6 +261,7 @@ final class ModelWorld {
                 add(all, node.follower != null && mayAsk(node), "fetch " + by);
                 add(all, isFsynced && !node.isFlushed(), "force " + by);
                 add(all, node.reply != null, "reply " + by);
+                add(all, node.lateReply != null, "late " + by);
             }
             Write write = node.write;
             add(all, write != null && !write.isDecided, "write " + by);
@@ -294,7 +304,14 @@ final class ModelWorld {
             case "lag" -> lag(node);
             case "fetch" -> fetch(node);
             case "force" -> force(node);
-            case "reply" -> reply(node);
+            case "reply" -> {
+                deliver(node, node.reply);
+                node.reply = null;
+            }
+            case "late" -> {
+                deliver(node, node.lateReply);
+                node.lateReply = null;
+            }
             case "write" -> write(node);
             case "told" -> told(node);
             case "decide" -> election = new Election(stored, registrations());
@@ -349,7 +366,11 @@ final class ModelWorld {
         }
         node.leader = null;
         node.follower = null;
-        node.reply = null;
+        node.filter = null;
+        if (node.reply != null) {
+            node.lateReply = node.reply;
+            node.reply = null;
+        }
         if (role == PartitionRole.LEADER) {
             lead(node);
         } else if (role == PartitionRole.FOLLOWER) {
@@ -391,6 +412,7 @@ final class ModelWorld {
         PartitionFollower follower = new PartitionFollower(ID);
         follower.begin(stored, node.log.start(), node.log.end(), node.highWatermark);
         node.follower = follower;
+        node.filter = new ReplyFilter(ID, stored.leaderEpoch());
         node.highWatermark = follower.highWatermark();
     }
 
@@ -528,11 +550,9 @@ final class ModelWorld {
         }
     }
 
-    private static void reply(Node node) {
-        Reply reply = node.reply;
+    private void deliver(Node node, Reply reply) {
         PartitionFollower follower = node.follower;
-        node.reply = null;
-        if (reply == null || follower == null || !follower.accepts(reply.epoch)) {
+        if (follower == null || !(node.filter.accepts(reply.epoch) || mistake == Mistake.REPLY_OF_ANY_EPOCH)) {
             return;
         }
         if (reply.diverges) {

@@ -177,18 +177,6 @@ class PartitionFollowerTest {
         assertEquals(10, follower.truncationFor(4, 500, own));
     }
 
-    // RP-19.
-    @Test
-    void shouldAcceptRepliesOfItsEpochOnly() {
-        assertFalse(follower.accepts(0));
-        follower.begin(state(5), 0, 0, 0);
-
-        assertTrue(follower.accepts(5));
-        assertFalse(follower.accepts(4));
-        assertFalse(follower.accepts(6));
-        assertEquals(5, follower.leaderEpoch());
-    }
-
     @Test
     void shouldRejectOffsetsOutOfOrder() {
         assertThrows(IllegalArgumentException.class, () -> follower.begin(state(1), 5, 4, 0));

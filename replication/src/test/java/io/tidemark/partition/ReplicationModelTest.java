@@ -1,5 +1,7 @@
 package io.tidemark.partition;
 
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -139,9 +141,27 @@ class ReplicationModelTest {
         assertTrue(search.seen.size() > 100);
     }
 
+    // RP-19. Broker 1 tells broker 2 to truncate to offset 1, but the reply is delayed. In the next epoch, broker 2
+    // truncates, copies broker 1's record at offset 1, and joins the ISR. The old reply would remove that record.
+    @Test
+    void shouldIgnoreAReplyOfAnEarlierEpoch() {
+        List<String> delay = Stream.of(
+                        "append 0, fetch 2, reply 2, kill 0, expire 0, elect 0, apply 1, apply 2, fetch 2",
+                        "lag 1, write 1, told 1, append 1, kill 1, start 1, elect 0, apply 1, apply 2",
+                        "fetch 2, reply 2, fetch 2, reply 2, fetch 2, write 1")
+                .flatMap(Pattern.compile(", ")::splitAsStream)
+                .toList();
+        Search correct = new Search(ModelWorld.Mistake.NONE, 3, 1, 1, Durability.REPLICATED);
+        Search mistaken = new Search(ModelWorld.Mistake.REPLY_OF_ANY_EPOCH, 3, 1, 1, Durability.REPLICATED);
+
+        assertEquals(null, correct.run(delay, 3));
+        String broken = String.valueOf(mistaken.run(delay, 1));
+        assertTrue(broken.startsWith("I-02") && broken.endsWith("late 2]"), broken);
+    }
+
     static Set<ModelWorld.Mistake> mistakes() {
         return Boolean.getBoolean("tidemark.long")
-                ? EnumSet.complementOf(EnumSet.of(ModelWorld.Mistake.NONE))
+                ? EnumSet.complementOf(EnumSet.of(ModelWorld.Mistake.NONE, ModelWorld.Mistake.REPLY_OF_ANY_EPOCH))
                 : EnumSet.of(ModelWorld.Mistake.TRUNCATE_TO_HIGH_WATERMARK, ModelWorld.Mistake.ASK_BEFORE_FORCE);
     }
 
