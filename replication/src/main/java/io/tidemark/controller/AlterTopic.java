@@ -20,8 +20,4 @@ public record AlterTopic(String topic, Map<String, String> changes, List<String>
         changes = Collections.unmodifiableMap(new TreeMap<>(changes));
         inherited = List.copyOf(inherited);
     }
-
-    public AlterTopic(String topic, Map<String, String> changes) {
-        this(topic, changes, List.of());
-    }
 }

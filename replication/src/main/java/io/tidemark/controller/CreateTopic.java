@@ -26,8 +26,4 @@ public record CreateTopic(
     public CreateTopic {
         assignment = assignment.stream().map(List::copyOf).toList();
     }
-
-    public CreateTopic(String name, int partitions, int replicationFactor, int minIsr, Durability durability) {
-        this(name, partitions, replicationFactor, minIsr, durability, Placement.SPREAD, List.of(), TopicConfig.DEFAULT);
-    }
 }

@@ -16,12 +16,4 @@ public record GroupSettings(
             long retentionMs, long initialDelayMs, long memoryBytes, long idExpirationMs, long idMemoryBytes) {
         this(retentionMs, initialDelayMs, new GroupMemory(memoryBytes), idExpirationMs, new GroupMemory(idMemoryBytes));
     }
-
-    public GroupSettings(long retentionMs, long initialDelayMs, long memoryBytes) {
-        this(retentionMs, initialDelayMs, memoryBytes, ID_EXPIRATION_DEFAULT_MS, memoryBytes);
-    }
-
-    public GroupSettings(long retentionMs, long memoryBytes) {
-        this(retentionMs, 0, memoryBytes);
-    }
 }

@@ -70,44 +70,6 @@ public record BrokerRegistration(
         }
     }
 
-    /** Creates a registration as releases up to 0.4 write it. */
-    public BrokerRegistration(
-            int broker,
-            long incarnation,
-            long intactSince,
-            long storedSince,
-            String host,
-            int port,
-            int lanes,
-            String rack,
-            String storageId,
-            Status status,
-            int schemaVersion,
-            @Nullable Endpoint kafka,
-            long copiedAt,
-            long partitionMemoryBytes,
-            FileNames fileNames) {
-        this(
-                broker,
-                incarnation,
-                intactSince,
-                storedSince,
-                host,
-                port,
-                lanes,
-                rack,
-                storageId,
-                status,
-                schemaVersion,
-                kafka,
-                copiedAt,
-                partitionMemoryBytes,
-                fileNames,
-                false,
-                "",
-                null);
-    }
-
     /**
      * Returns whether a controller would mistake this broker's lost log for a restored copy. It would then compare the
      * logs, and elect one without an operator's consent.

@@ -112,11 +112,6 @@ public final class PartitionLeader {
                 && (knownEpoch != lastFetchedEpoch || knownEndOffset < fetchOffset);
     }
 
-    /** Handles a fetch that does not diverge. */
-    public FetchCheck onFollowerFetch(int broker, long incarnation, int leaderEpoch, long fetchOffset, long nowNs) {
-        return onFollowerFetch(broker, incarnation, leaderEpoch, fetchOffset, ReplicaStorage.WRITABLE, nowNs);
-    }
-
     /** Handles a fetch that does not diverge. A follower that cannot write is kept out of the ISR. */
     public FetchCheck onFollowerFetch(
             int broker, long incarnation, int leaderEpoch, long fetchOffset, ReplicaStorage storage, long nowNs) {

@@ -1,5 +1,6 @@
 package io.tidemark.conductor;
 
+import io.tidemark.controller.TopicRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -142,7 +143,7 @@ class ControlRequestsTest implements ControlRequests.Host {
         AdminReply reply = createTopic(3, 3, 2);
 
         assertEquals(new AdminReply(ErrorCode.NONE, Records.TOPIC.topicId(), List.of(), ""), reply);
-        assertEquals(new CreateTopic("orders", 3, 3, 2, Durability.REPLICATED), submitted.get(0));
+        assertEquals(TopicRequests.create("orders", 3, 3, 2, Durability.REPLICATED), submitted.get(0));
     }
 
     @Test

@@ -245,7 +245,7 @@ class ControllerCoreTest {
         start(some);
         out.published.clear();
 
-        core.admin(99, new CreateTopic("new", 6, 3, 2, Durability.REPLICATED));
+        core.admin(99, TopicRequests.create("new", 6, 3, 2, Durability.REPLICATED));
 
         assertEquals(1, out.creations.size());
         RecordedControl.Creation creation = out.creations.get(0);
@@ -269,7 +269,7 @@ class ControllerCoreTest {
     @Test
     void shouldElectForNewTopicWhoseLeaderDiedMeanwhile() {
         start(all());
-        core.admin(99, new CreateTopic("new", 3, 3, 2, Durability.REPLICATED));
+        core.admin(99, TopicRequests.create("new", 3, 3, 2, Durability.REPLICATED));
         core.onBrokers(without(2));
         int before = out.writes.size();
 
@@ -296,10 +296,10 @@ class ControllerCoreTest {
     @Test
     void shouldReportToTheLoserThatTheTopicExists() {
         start(all());
-        core.admin(1, new CreateTopic("new", 1, 1, 1, Durability.REPLICATED));
-        core.admin(2, new CreateTopic("new", 1, 1, 1, Durability.REPLICATED));
+        core.admin(1, TopicRequests.create("new", 1, 1, 1, Durability.REPLICATED));
+        core.admin(2, TopicRequests.create("new", 1, 1, 1, Durability.REPLICATED));
         core.onTopicStored(1, out.creations.get(0).stored(V1));
-        core.admin(3, new CreateTopic("new", 1, 1, 1, Durability.REPLICATED));
+        core.admin(3, TopicRequests.create("new", 1, 1, 1, Durability.REPLICATED));
 
         assertEquals(
                 new AdminResult.Busy(
@@ -315,10 +315,10 @@ class ControllerCoreTest {
     @Test
     void shouldReportRejectionsAndFailures() {
         start(without(3));
-        core.admin(1, new CreateTopic("new", 1, 3, 2, Durability.REPLICATED));
-        core.admin(2, new CreateTopic("new", 1, 2, 2, Durability.REPLICATED));
+        core.admin(1, TopicRequests.create("new", 1, 3, 2, Durability.REPLICATED));
+        core.admin(2, TopicRequests.create("new", 1, 2, 2, Durability.REPLICATED));
         core.onTopicNotStored(2, Optional.empty());
-        core.admin(3, new CreateTopic("new", 1, 2, 2, Durability.REPLICATED));
+        core.admin(3, TopicRequests.create("new", 1, 2, 2, Durability.REPLICATED));
         core.onTopicNotStored(3, Optional.of("too large"));
 
         assertTrue(((AdminResult.Rejected) out.reply(1)).message().startsWith("too few brokers"));
@@ -330,7 +330,7 @@ class ControllerCoreTest {
     @Test
     void shouldRejectTooFewPartitionStatesForANewTopic() {
         start(all());
-        core.admin(1, new CreateTopic("new", 2, 1, 1, Durability.REPLICATED));
+        core.admin(1, TopicRequests.create("new", 2, 1, 1, Durability.REPLICATED));
         List<VersionedState> one = out.creations.get(0).stored(V1).subList(0, 1);
 
         assertThrows(IllegalArgumentException.class, () -> core.onTopicStored(1, one));
@@ -371,7 +371,7 @@ class ControllerCoreTest {
     @Test
     void shouldAddPartitions() {
         start(all());
-        core.admin(1, new CreateTopic("new", 2, 2, 2, Durability.REPLICATED));
+        core.admin(1, TopicRequests.create("new", 2, 2, 2, Durability.REPLICATED));
         RecordedControl.Creation creation = out.creations.get(0);
         core.onTopicStored(1, creation.stored(V1));
         core.admin(2, new AddPartitions("new", 5, Placement.SPREAD, List.of()));
@@ -395,7 +395,7 @@ class ControllerCoreTest {
     void shouldRejectPartitionsThatCannotBeAdded() {
         start(all());
         core.admin(1, new AddPartitions("new", 5, Placement.SPREAD, List.of()));
-        core.admin(2, new CreateTopic("new", 3, 2, 2, Durability.REPLICATED));
+        core.admin(2, TopicRequests.create("new", 3, 2, 2, Durability.REPLICATED));
         core.admin(3, new AddPartitions("new", 5, Placement.SPREAD, List.of()));
         core.onTopicStored(2, out.creations.get(0).stored(V1));
         core.admin(4, new AddPartitions("new", 2, Placement.SPREAD, List.of()));
@@ -421,7 +421,7 @@ class ControllerCoreTest {
     @Test
     void shouldLetAnotherChangeBeTriedAgainWhenTheTopicMovedOn() {
         start(all());
-        core.admin(1, new CreateTopic("new", 1, 1, 1, Durability.REPLICATED));
+        core.admin(1, TopicRequests.create("new", 1, 1, 1, Durability.REPLICATED));
         RecordedControl.Creation creation = out.creations.get(0);
         core.onTopicStored(1, creation.stored(V1));
         core.admin(2, new AddPartitions("new", 2, Placement.SPREAD, List.of()));
@@ -441,7 +441,7 @@ class ControllerCoreTest {
         UUID late = new UUID(8, 8);
         core.onTopic(new TopicState("late", late, 1, 3, 2, Durability.REPLICATED));
         core.onPartitionState(new PartitionId(late, 0), LED_BY_A, V3);
-        core.admin(4, new CreateTopic("late", 1, 1, 1, Durability.REPLICATED));
+        core.admin(4, TopicRequests.create("late", 1, 1, 1, Durability.REPLICATED));
 
         assertEquals(B, out.lastState().leader());
         assertTrue(out.reply(4) instanceof AdminResult.Exists);
@@ -451,7 +451,7 @@ class ControllerCoreTest {
     @Test
     void shouldEmitNothingAfterResigning() {
         start(without(1));
-        core.admin(1, new CreateTopic("new", 1, 1, 1, Durability.REPLICATED));
+        core.admin(1, TopicRequests.create("new", 1, 1, 1, Durability.REPLICATED));
         core.resign();
         int writes = out.writes.size();
         int published = out.published.size();
@@ -463,7 +463,7 @@ class ControllerCoreTest {
         core.onPartitionState(P0, LED_BY_A, V3);
         core.onTopicStored(1, out.creations.get(0).stored(V1));
         core.onTopicNotStored(1, Optional.empty());
-        core.admin(2, new CreateTopic("other", 1, 1, 1, Durability.REPLICATED));
+        core.admin(2, TopicRequests.create("other", 1, 1, 1, Durability.REPLICATED));
 
         assertEquals(writes, out.writes.size());
         assertEquals(published, out.published.size());

@@ -38,7 +38,7 @@ final class Fixtures {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE);
+                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
     }
 
     static BrokerRegistration inRack(int id, String rack) {
@@ -57,7 +57,7 @@ final class Fixtures {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE);
+                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
     }
 
     static BrokerRegistration leaving(BrokerRegistration broker) {
@@ -76,7 +76,7 @@ final class Fixtures {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE);
+                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
     }
 
     static Map<Integer, BrokerRegistration> brokers(BrokerRegistration... registrations) {

@@ -49,9 +49,9 @@ class GroupsDurabilityTest {
     @Test
     void shouldFsyncOnlyWhileAFsyncedTopicExists() {
         done(new CreateGroupsTopic(1));
-        done(new CreateTopic("plain", 1, 5, 4, Durability.REPLICATED));
+        done(TopicRequests.create("plain", 1, 5, 4, Durability.REPLICATED));
         assertGroups(Durability.REPLICATED, 3, 1);
-        done(new CreateTopic("t", 1, 3, 2, Durability.FSYNCED));
+        done(TopicRequests.create("t", 1, 3, 2, Durability.FSYNCED));
         assertGroups(Durability.FSYNCING, 3, 2);
         done(new DeleteTopic("t", Optional.empty()));
         assertGroups(Durability.REPLICATED, 3, 1);
@@ -59,7 +59,7 @@ class GroupsDurabilityTest {
 
     @Test
     void shouldCreateTheGroupsTopicFsynced() {
-        done(new CreateTopic("t", 1, 3, 2, Durability.FSYNCED));
+        done(TopicRequests.create("t", 1, 3, 2, Durability.FSYNCED));
         done(new CreateGroupsTopic(1));
         assertGroups(Durability.FSYNCED, 3, 2);
     }
@@ -67,7 +67,7 @@ class GroupsDurabilityTest {
     @Test
     void shouldChangeBeforeTheFirstFsyncedTopicIsStored() {
         done(new CreateGroupsTopic(1));
-        core.admin(++requestId, new CreateTopic("t", 1, 3, 1, Durability.FSYNCED));
+        core.admin(++requestId, TopicRequests.create("t", 1, 3, 1, Durability.FSYNCED));
         out.creations.clear();
         settle();
         assertGroups(Durability.FSYNCING, 3, 1);
@@ -79,9 +79,9 @@ class GroupsDurabilityTest {
     @Test
     void shouldKeepWhatAnOperatorHasSet() {
         done(new CreateGroupsTopic(1));
-        done(new CreateTopic("t", 1, 3, 2, Durability.FSYNCED));
-        done(new AlterTopic(GroupsTopic.NAME, Map.of("durability", "fsynced", "min.isr", "3")));
-        done(new AlterTopic("t", Map.of("durability", "replicated")));
+        done(TopicRequests.create("t", 1, 3, 2, Durability.FSYNCED));
+        done(TopicRequests.alter(GroupsTopic.NAME, Map.of("durability", "fsynced", "min.isr", "3")));
+        done(TopicRequests.alter("t", Map.of("durability", "replicated")));
         assertGroups(Durability.FSYNCING, 3, 3);
     }
 
@@ -90,7 +90,7 @@ class GroupsDurabilityTest {
         done(new CreateGroupsTopic(1));
         ask(reassign(GroupsTopic.NAME, 1));
         assertGroups(Durability.REPLICATED, 1, 1);
-        done(new CreateTopic("t", 1, 3, 3, Durability.FSYNCED));
+        done(TopicRequests.create("t", 1, 3, 3, Durability.FSYNCED));
         assertGroups(Durability.FSYNCING, 3, 2);
         ask(reassign("t", 1, 2, 3, 4, 5));
         assertGroups(Durability.FSYNCING, 5, 3);
@@ -99,10 +99,10 @@ class GroupsDurabilityTest {
     @Test
     void shouldRejectWhatWouldWeakenCommits() {
         done(new CreateGroupsTopic(1));
-        done(new CreateTopic("t", 1, 3, 2, Durability.FSYNCED));
+        done(TopicRequests.create("t", 1, 3, 2, Durability.FSYNCED));
         for (ControllerRequest request : List.of(
-                new AlterTopic(GroupsTopic.NAME, Map.of("durability", "replicated")),
-                new AlterTopic(GroupsTopic.NAME, Map.of("min.isr", "1")),
+                TopicRequests.alter(GroupsTopic.NAME, Map.of("durability", "replicated")),
+                TopicRequests.alter(GroupsTopic.NAME, Map.of("min.isr", "1")),
                 reassign(GroupsTopic.NAME, 1, 2))) {
             String result =
                     assertInstanceOf(AdminResult.Rejected.class, ask(request)).toString();

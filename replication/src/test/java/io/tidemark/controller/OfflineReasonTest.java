@@ -134,6 +134,6 @@ final class OfflineReasonTest {
                 null,
                 List.of("copy", "outdated").contains(condition) ? next : 0,
                 0,
-                FileNames.CASE_SENSITIVE);
+                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
     }
 }

@@ -78,7 +78,7 @@ class ReplicaGrowthTest {
     private void create(int partitions, int replicationFactor) {
         assertInstanceOf(
                 AdminResult.Done.class,
-                ask(new CreateTopic("t", partitions, replicationFactor, -1, Durability.REPLICATED)));
+                ask(TopicRequests.create("t", partitions, replicationFactor, -1, Durability.REPLICATED)));
     }
 
     private AdminResult add(int total, List<List<Integer>> assignment) {
@@ -298,16 +298,16 @@ class ReplicaGrowthTest {
         ask(move(0, 1, 2, 3));
         catchUp();
         failOver();
-        assertInstanceOf(AdminResult.Done.class, ask(new AlterTopic("t", Map.of(AlterTopic.MIN_ISR, "2"))));
-        assertInstanceOf(AdminResult.NoChange.class, ask(new AlterTopic("t", Map.of(AlterTopic.MIN_ISR, "2"))));
-        assertInstanceOf(AdminResult.Done.class, ask(new AlterTopic("t", Map.of(AlterTopic.MIN_ISR, "3"))));
+        assertInstanceOf(AdminResult.Done.class, ask(TopicRequests.alter("t", Map.of(AlterTopic.MIN_ISR, "2"))));
+        assertInstanceOf(AdminResult.NoChange.class, ask(TopicRequests.alter("t", Map.of(AlterTopic.MIN_ISR, "2"))));
+        assertInstanceOf(AdminResult.Done.class, ask(TopicRequests.alter("t", Map.of(AlterTopic.MIN_ISR, "3"))));
         add(2, List.of());
         assertEquals(List.of(3, 3), sizes());
 
         ask(move(PartitionChanges.ALL_PARTITIONS, 1, 2));
         add(3, List.of());
         assertEquals(List.of(2, 2, 2), sizes());
-        assertInstanceOf(AdminResult.Rejected.class, ask(new AlterTopic("t", Map.of(AlterTopic.MIN_ISR, "3"))));
+        assertInstanceOf(AdminResult.Rejected.class, ask(TopicRequests.alter("t", Map.of(AlterTopic.MIN_ISR, "3"))));
     }
 
     @Test

@@ -47,7 +47,7 @@ class TopicAlterationTest {
     }
 
     private static AlterTopic set(String name, String value) {
-        return new AlterTopic("t", Map.of(name, value));
+        return TopicRequests.alter("t", Map.of(name, value));
     }
 
     // Each partition gets a new leader epoch, because earlier fetches did not imply an fsync. Only its leader completes
@@ -175,7 +175,7 @@ class TopicAlterationTest {
         assertRejected(core, 6, set("colour", "1"), "setting=colour; expected one of [durability, min.isr, cleanup.");
         core.admin(7, set("min.isr", "2"));
         assertTrue(out.reply(7) instanceof AdminResult.NoChange, out.reply(7).toString());
-        core.admin(8, new AlterTopic("absent", Map.of("min.isr", "1")));
+        core.admin(8, TopicRequests.alter("absent", Map.of("min.isr", "1")));
         assertTrue(out.reply(8) instanceof AdminResult.Unknown, out.reply(8).toString());
         core.admin(9, set("min.isr", "1"));
         core.admin(10, set("min.isr", "3"));
@@ -214,7 +214,7 @@ class TopicAlterationTest {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE);
+                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
         core.onBrokers(Map.of(1, Fixtures.broker(1, 1, 1), 4, old));
         AlterTopic compact = set("cleanup.policy", "compact");
         TopicConfig config = new TopicConfig(compact.changes());
@@ -248,7 +248,7 @@ class TopicAlterationTest {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE);
+                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
         core.start(ClusterImage.empty("c").toBuilder()
                 .brokers(Map.of(4, old))
                 .topic(TOPIC)
@@ -258,7 +258,7 @@ class TopicAlterationTest {
         assertRejected(core, 3, set("flush.ms", "5"), "upgrade them first");
         assertRejected(core, 4, set("message.timestamp.after.max.ms", "5"), "upgrade them first");
         Map<String, String> harmless = Map.of("message.timestamp.type", "CreateTime", "compression.type", "zstd");
-        core.admin(5, new AlterTopic("t", harmless));
+        core.admin(5, TopicRequests.alter("t", harmless));
         assertEquals(harmless, out.creations.get(0).topic().config().toMap());
     }
 

@@ -24,7 +24,7 @@ class TopicCreationTest {
     }
 
     private static CreateTopic request(String name, int partitions, int replicationFactor, int minIsr) {
-        return new CreateTopic(name, partitions, replicationFactor, minIsr, Durability.REPLICATED);
+        return TopicRequests.create(name, partitions, replicationFactor, minIsr, Durability.REPLICATED);
     }
 
     @Test
@@ -84,7 +84,7 @@ class TopicCreationTest {
 
     @Test
     void shouldKeepTheDurabilityThatIsAskedFor() {
-        CreateTopic request = new CreateTopic("t", 1, 1, 1, Durability.FSYNCED);
+        CreateTopic request = TopicRequests.create("t", 1, 1, 1, Durability.FSYNCED);
         assertTrue(TopicCreation.rejection(request, running(3)).isEmpty());
         assertEquals(
                 Durability.FSYNCED,

@@ -53,7 +53,7 @@ class TopicDeletionTest {
 
         assertEquals(new AdminResult.Done(TOPIC), out.reply(1));
         assertEquals(List.of(TOPIC), out.publishedDeletions);
-        core.admin(2, new CreateTopic("t", 1, 2, 1, Durability.REPLICATED));
+        core.admin(2, TopicRequests.create("t", 1, 2, 1, Durability.REPLICATED));
         assertEquals(1, out.creations.size());
         assertTrue(!out.creations.get(0).topic().topicId().equals(ID));
     }
@@ -86,7 +86,7 @@ class TopicDeletionTest {
 
         core.admin(2, any("t"));
         core.admin(3, new AddPartitions("t", 5, Placement.SPREAD, List.of()));
-        core.admin(4, new CreateTopic("t", 1, 2, 1, Durability.REPLICATED));
+        core.admin(4, TopicRequests.create("t", 1, 2, 1, Durability.REPLICATED));
 
         assertTrue(out.reply(2) instanceof AdminResult.Busy);
         assertTrue(out.reply(3) instanceof AdminResult.Busy);

@@ -304,7 +304,7 @@ class UncleanElectionTest {
     @Test
     void shouldElectAfterTheTopicIsAltered() {
         start(NEVER, ALONE, broker(2, 20, 20));
-        core.admin(1, new AlterTopic("t", ALLOWED));
+        core.admin(1, TopicRequests.alter("t", ALLOWED));
         core.onTopicStored(1, List.of());
         core.tick(9 * SECOND_NS);
         assertTrue(out.writes.isEmpty());
@@ -312,7 +312,7 @@ class UncleanElectionTest {
         assertEquals(B, out.lastState().leader());
 
         core.onWriteConflict(P0);
-        core.admin(2, new AlterTopic("t", Map.of(TopicConfig.UNCLEAN_ELECTION, "false")));
+        core.admin(2, TopicRequests.alter("t", Map.of(TopicConfig.UNCLEAN_ELECTION, "false")));
         core.onTopicStored(2, List.of());
         core.onPartitionState(P0, ALONE, V3);
         core.tick(90 * SECOND_NS);
@@ -358,7 +358,7 @@ class UncleanElectionTest {
     @Test
     void shouldRejectANonBooleanValue() {
         start(NEVER, ALONE, broker(1, 10, 10));
-        core.admin(1, new AlterTopic("t", Map.of(TopicConfig.UNCLEAN_ELECTION, "yes")));
+        core.admin(1, TopicRequests.alter("t", Map.of(TopicConfig.UNCLEAN_ELECTION, "yes")));
         assertEquals(
                 new AdminResult.Rejected(
                         "a setting must be true or false: unclean.leader.election.enable=yes, topic=t"),

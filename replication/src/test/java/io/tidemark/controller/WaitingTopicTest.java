@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class WaitingTopicTest {
     private static final UUID ID = new UUID(1, 2);
     private static final Replica ONE = new Replica(1, 1);
-    private static final AlterTopic ALTER = new AlterTopic("t", Map.of("retention.bytes", "1000"));
+    private static final AlterTopic ALTER = TopicRequests.alter("t", Map.of("retention.bytes", "1000"));
 
     private static final int REPAIRED = 100_005;
 
@@ -90,7 +90,7 @@ class WaitingTopicTest {
     void shouldRaiseTheRemainderOfTheRevisionOnlyForRetention() {
         ControllerCore core = started(List.of(Fixtures.held(on(3, 1))));
 
-        core.admin(1, new AlterTopic("t", Map.of("segment.ms", "1000")));
+        core.admin(1, TopicRequests.alter("t", Map.of("segment.ms", "1000")));
         core.onTopicStored(1, List.of());
         core.admin(2, ALTER);
 
@@ -115,7 +115,7 @@ class WaitingTopicTest {
     void shouldAnswerRequestsThatChangeNothingAndDeleteTheTopic() {
         ControllerCore core = started(List.of(Fixtures.held(on(3))));
 
-        core.admin(1, new AlterTopic("t", Map.of("retention.bytes", "")));
+        core.admin(1, TopicRequests.alter("t", Map.of("retention.bytes", "")));
         core.admin(2, new AddPartitions("t", 1, Placement.SPREAD, List.of()));
         core.admin(3, new DeleteTopic("t", Optional.empty()));
         core.onTopicDeleted(3);

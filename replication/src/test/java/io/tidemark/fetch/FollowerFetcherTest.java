@@ -28,7 +28,7 @@ class FollowerFetcherTest {
             null,
             0,
             0,
-            FileNames.CASE_SENSITIVE);
+            FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
 
     @Test
     void shouldFindTheLaneIfAStateArrivesBeforeTheRegistrationOfARestartedLeader() {

@@ -41,7 +41,7 @@ abstract class CoordinatorCase {
         }
     };
     final Map<String, Integer> partitionCounts = new HashMap<>();
-    GroupSettings settings = new GroupSettings(Long.MAX_VALUE, 8 << 20);
+    GroupSettings settings = GroupFixtures.settings(Long.MAX_VALUE, 0, 8 << 20);
     int topicIdHash;
     boolean hasOlderBrokers;
     boolean appendsFail;
@@ -75,7 +75,7 @@ abstract class CoordinatorCase {
     }
 
     void restart(long memoryBytes) {
-        settings = new GroupSettings(Long.MAX_VALUE, memoryBytes);
+        settings = GroupFixtures.settings(Long.MAX_VALUE, 0, memoryBytes);
         coordinator = load();
     }
 

@@ -153,7 +153,7 @@ class GroupCoordinatorTest extends CoordinatorCase {
 
     @Test
     void shouldDelayOnlyTheFirstRebalanceOfAnEmptyGroup() {
-        settings = new GroupSettings(Long.MAX_VALUE, 3000, 1 << 20);
+        settings = GroupFixtures.settings(Long.MAX_VALUE, 3000, 1 << 20);
         coordinator = load();
         var a = send(join("", "a", "range"));
         advance(2000);
@@ -179,7 +179,7 @@ class GroupCoordinatorTest extends CoordinatorCase {
 
     @Test
     void shouldEndTheInitialDelayAtTheRebalanceTimeout() {
-        settings = new GroupSettings(Long.MAX_VALUE, 3000, 1 << 20);
+        settings = GroupFixtures.settings(Long.MAX_VALUE, 3000, 1 << 20);
         coordinator = load();
         var first = send(join("", "first", "range"));
         for (int i = 0; i < REBALANCE_MS / 1000; i++) {
@@ -275,7 +275,7 @@ class GroupCoordinatorTest extends CoordinatorCase {
 
     @Test
     void shouldCountRetentionFromWhenTheLastMemberLeft() {
-        settings = new GroupSettings(2 * HOUR_MS, 1 << 20);
+        settings = GroupFixtures.settings(2 * HOUR_MS, 0, 1 << 20);
         coordinator = load();
         ok(commit(stable(""), 1));
         advance(10 * HOUR_MS);
@@ -288,7 +288,7 @@ class GroupCoordinatorTest extends CoordinatorCase {
 
     @Test
     void shouldKeepOffsetsForAWholeRetentionPeriodUnderACoordinatorWithAnotherClock() {
-        settings = new GroupSettings(2 * HOUR_MS, 1 << 20);
+        settings = GroupFixtures.settings(2 * HOUR_MS, 0, 1 << 20);
         for (long clockMs : new long[] {1000 * HOUR_MS, -1000 * HOUR_MS}) {
             ok(commit(Membership.NONE, 1));
             nowMs = clockMs;

@@ -1,5 +1,6 @@
 package io.tidemark.partition;
 
+import static io.tidemark.partition.ReplicaStorage.WRITABLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -75,7 +76,7 @@ class AcceptedTrackerTest {
         begin(LISTED, true);
         assertEquals(List.of(), out.proposals);
 
-        assertEquals(FetchCheck.OK, leader.onFollowerFetch(2, 1, 0, 5, 0));
+        assertEquals(FetchCheck.OK, leader.onFollowerFetch(2, 1, 0, 5, WRITABLE, 0));
 
         assertEquals(List.of(A, B), out.last().isr());
         assertEquals(List.of(), out.last().accepted().behind());

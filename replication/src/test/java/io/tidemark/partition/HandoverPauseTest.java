@@ -1,5 +1,6 @@
 package io.tidemark.partition;
 
+import static io.tidemark.partition.ReplicaStorage.WRITABLE;
 import static io.tidemark.partition.HandoverPause.LINGER_NS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -29,7 +30,7 @@ class HandoverPauseTest {
     }
 
     private void fetch(Replica follower, long offset) {
-        assertEquals(FetchCheck.OK, leader.onFollowerFetch(follower.broker(), 1, 0, offset, 0));
+        assertEquals(FetchCheck.OK, leader.onFollowerFetch(follower.broker(), 1, 0, offset, WRITABLE, 0));
     }
 
     private void acceptEarly(long endOffset) {

@@ -1,5 +1,6 @@
 package io.tidemark.partition;
 
+import static io.tidemark.partition.ReplicaStorage.WRITABLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -90,10 +91,10 @@ class IsrMembershipTest {
         assertTrue(out.proposals.isEmpty());
 
         leader.onBrokers(List.of(A, B, new Replica(3, 31)), 3);
-        assertEquals(FetchCheck.STALE_EPOCH, leader.onFollowerFetch(3, 30, EPOCH, 10, 4));
+        assertEquals(FetchCheck.STALE_EPOCH, leader.onFollowerFetch(3, 30, EPOCH, 10, WRITABLE, 4));
         assertTrue(out.proposals.isEmpty());
 
-        assertEquals(FetchCheck.OK, leader.onFollowerFetch(3, 31, EPOCH, 10, 5));
+        assertEquals(FetchCheck.OK, leader.onFollowerFetch(3, 31, EPOCH, 10, WRITABLE, 5));
         assertEquals(List.of(B, A, new Replica(3, 31)), out.last().isr());
     }
 
@@ -101,7 +102,7 @@ class IsrMembershipTest {
     @Test
     void shouldLetJoinWhenRegistrationBecomesKnown() {
         begin(List.of(B, A), List.of(), 10, 10);
-        assertEquals(FetchCheck.OK, leader.onFollowerFetch(3, 31, EPOCH, 10, 1));
+        assertEquals(FetchCheck.OK, leader.onFollowerFetch(3, 31, EPOCH, 10, WRITABLE, 1));
         assertTrue(out.proposals.isEmpty());
 
         leader.onBrokers(List.of(A, B, new Replica(3, 31)), 2);
@@ -116,7 +117,7 @@ class IsrMembershipTest {
         fetch(C, 10, 1);
         PartitionState growth = out.last();
         leader.onBrokers(List.of(A, B, new Replica(3, 31)), 2);
-        leader.onFollowerFetch(3, 31, EPOCH, 0, 3);
+        leader.onFollowerFetch(3, 31, EPOCH, 0, WRITABLE, 3);
         leader.onLogEnd(12, 0, 4);
         fetch(A, 12, 5);
         assertEquals(10, leader.highWatermark());
@@ -172,7 +173,7 @@ class IsrMembershipTest {
 
         leader.tick(3);
         assertTrue(out.proposals.isEmpty());
-        leader.onFollowerFetch(3, 30, EPOCH + 1, 10, 4);
+        leader.onFollowerFetch(3, 30, EPOCH + 1, 10, WRITABLE, 4);
         assertEquals(1, out.proposals.size());
     }
 
@@ -426,15 +427,15 @@ class IsrMembershipTest {
         leader.begin(next, 0, 10, 8, 1);
 
         assertEquals(10, leader.epochStartOffset());
-        leader.onFollowerFetch(3, 30, EPOCH + 1, 8, 2);
+        leader.onFollowerFetch(3, 30, EPOCH + 1, 8, WRITABLE, 2);
         assertTrue(out.proposals.isEmpty());
-        leader.onFollowerFetch(3, 30, EPOCH + 1, 10, 3);
+        leader.onFollowerFetch(3, 30, EPOCH + 1, 10, WRITABLE, 3);
         assertEquals(1, out.proposals.size());
     }
 
     private void fetch(Replica replica, long offset, long nowNs) {
         assertEquals(
-                FetchCheck.OK, leader.onFollowerFetch(replica.broker(), replica.incarnation(), EPOCH, offset, nowNs));
+                FetchCheck.OK, leader.onFollowerFetch(replica.broker(), replica.incarnation(), EPOCH, offset, WRITABLE, nowNs));
     }
 
     // RP-17: a burst above the record limit, fetched within a second, must not make the ISR flap.
@@ -446,8 +447,8 @@ class IsrMembershipTest {
             counting.onLogEnd(end, 0, second * SECOND);
             for (int part = 0; part < 20; part++) {
                 long nowNs = second * SECOND + part * SECOND / 25;
-                counting.onFollowerFetch(1, 10, EPOCH, end - 20_000 + (part + 1) * 1000L, nowNs);
-                counting.onFollowerFetch(3, 30, EPOCH, end, nowNs);
+                counting.onFollowerFetch(1, 10, EPOCH, end - 20_000 + (part + 1) * 1000L, WRITABLE, nowNs);
+                counting.onFollowerFetch(3, 30, EPOCH, end, WRITABLE, nowNs);
                 counting.tick(nowNs);
             }
         }
@@ -463,8 +464,8 @@ class IsrMembershipTest {
             long nowNs = tenth * SECOND / 10;
             long end = 10_000 + tenth * 100L;
             counting.onLogEnd(end, 0, nowNs);
-            counting.onFollowerFetch(1, 10, EPOCH, end, nowNs);
-            counting.onFollowerFetch(3, 30, EPOCH, end - 5000, nowNs);
+            counting.onFollowerFetch(1, 10, EPOCH, end, WRITABLE, nowNs);
+            counting.onFollowerFetch(3, 30, EPOCH, end - 5000, WRITABLE, nowNs);
             counting.tick(nowNs);
             leftNs = out.proposals.isEmpty() ? 0 : nowNs;
         }
@@ -480,8 +481,8 @@ class IsrMembershipTest {
         long leftNs = 0;
         for (int tenth = 1; tenth <= 200 && leftNs == 0; tenth++) {
             long nowNs = tenth * SECOND / 10;
-            counting.onFollowerFetch(1, 10, EPOCH, 50_000, nowNs);
-            counting.onFollowerFetch(3, 30, EPOCH, tenth, nowNs);
+            counting.onFollowerFetch(1, 10, EPOCH, 50_000, WRITABLE, nowNs);
+            counting.onFollowerFetch(3, 30, EPOCH, tenth, WRITABLE, nowNs);
             counting.tick(nowNs);
             leftNs = out.proposals.isEmpty() ? 0 : nowNs;
         }

@@ -1,5 +1,6 @@
 package io.tidemark.partition;
 
+import static io.tidemark.partition.ReplicaStorage.WRITABLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -63,8 +64,8 @@ class LeaderAllocationTest {
         for (int i = 0; i < BATCHES; i++) {
             long nowNs = ++logEnd;
             leader.onLogEnd(logEnd, 0, nowNs);
-            leader.onFollowerFetch(1, 1, 0, logEnd, nowNs);
-            leader.onFollowerFetch(2, 1, 0, logEnd, nowNs);
+            leader.onFollowerFetch(1, 1, 0, logEnd, WRITABLE, nowNs);
+            leader.onFollowerFetch(2, 1, 0, logEnd, WRITABLE, nowNs);
             leader.tick(nowNs);
         }
     }

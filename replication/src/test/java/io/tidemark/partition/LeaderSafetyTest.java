@@ -1,5 +1,6 @@
 package io.tidemark.partition;
 
+import static io.tidemark.partition.ReplicaStorage.WRITABLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -97,7 +98,7 @@ class LeaderSafetyTest {
         leader.begin(state, 0, 3, local, 0);
         for (int i = 0; i < 2; i++) {
             if (fetched[i] >= 0) {
-                leader.onFollowerFetch(i + 1, 5, 1, fetched[i], 0);
+                leader.onFollowerFetch(i + 1, 5, 1, fetched[i], WRITABLE, 0);
             }
         }
         long right = isr.size() < minIsr ? local : Math.max(local, expected);
@@ -222,7 +223,7 @@ class LeaderSafetyTest {
             Replica process = new Replica(broker, incarnations[broker]);
             long before = fetched.getOrDefault(process, (long) random.nextInt((int) logEnd + 1));
             long offset = random.nextInt(3) == 0 ? logEnd : before + (logEnd - before) / 2;
-            if (leader.onFollowerFetch(broker, process.incarnation(), 3, offset, now) == FetchCheck.OK) {
+            if (leader.onFollowerFetch(broker, process.incarnation(), 3, offset, WRITABLE, now) == FetchCheck.OK) {
                 fetched.merge(process, offset, Math::max);
             }
             // The leader may already count the fetch during the call.
@@ -318,7 +319,7 @@ class LeaderSafetyTest {
                 now += IsrTracker.RETRY_PAUSE_NS;
                 for (int i = 1; i < replicas; i++) {
                     fetched.put(new Replica(i, incarnations[i]), logEnd);
-                    assertEquals(FetchCheck.OK, leader.onFollowerFetch(i, incarnations[i], 3, logEnd, now));
+                    assertEquals(FetchCheck.OK, leader.onFollowerFetch(i, incarnations[i], 3, logEnd, WRITABLE, now));
                 }
                 while (!sent.isEmpty()) {
                     writeOne();

@@ -1,5 +1,6 @@
 package io.tidemark.partition;
 
+import static io.tidemark.partition.ReplicaStorage.WRITABLE;
 import io.tidemark.fetch.ReplyFilter;
 import io.tidemark.conductor.IsrWrites;
 import io.tidemark.conductor.controller.ControllerWrites;
@@ -238,7 +239,7 @@ final class ModelWorld {
                         null,
                         0,
                         0,
-                        FileNames.CASE_SENSITIVE));
+                        FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null));
         nodes.forEach(other -> other.knowsBrokers = false);
     }
 
@@ -541,7 +542,7 @@ final class ModelWorld {
             node.reply = new Reply(epoch, true, end.epoch(), end.endOffset(), List.of(), leader.highWatermark());
             return;
         }
-        if (leader.onFollowerFetch(node.id, node.incarnation, epoch, offset, nowNs) == FetchCheck.OK) {
+        if (leader.onFollowerFetch(node.id, node.incarnation, epoch, offset, WRITABLE, nowNs) == FetchCheck.OK) {
             List<MemoryLog.Entry> entries = new ArrayList<>();
             for (long at = offset; at < to.log.end(); at++) {
                 entries.add(to.log.at(at));

@@ -1,5 +1,6 @@
 package io.tidemark.partition;
 
+import static io.tidemark.partition.ReplicaStorage.WRITABLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -185,7 +186,7 @@ class PartitionLeaderTest {
         leader.tick(2 * LAG);
 
         assertEquals(2, out.proposals.size());
-        assertEquals(FetchCheck.OK, leader.onFollowerFetch(2, 20, EPOCH + 1, 90, 2 * LAG + 1));
+        assertEquals(FetchCheck.OK, leader.onFollowerFetch(2, 20, EPOCH + 1, 90, WRITABLE, 2 * LAG + 1));
         assertEquals(List.of(A, B), out.last().isr());
         assertEquals(new RecordLoss(EPOCH + 1, 70), out.last().loss());
     }
@@ -231,16 +232,16 @@ class PartitionLeaderTest {
     void shouldCountOnlyFetchesOfThisEpochAndIncarnation() {
         leader.begin(state(List.of(A, B), List.of()), 0, 10, 0, 0);
 
-        assertEquals(FetchCheck.STALE_EPOCH, leader.onFollowerFetch(2, 20, EPOCH - 1, 10, 1));
-        assertEquals(FetchCheck.UNKNOWN_EPOCH, leader.onFollowerFetch(2, 20, EPOCH + 1, 10, 1));
-        assertEquals(FetchCheck.STALE_EPOCH, leader.onFollowerFetch(2, 19, EPOCH, 10, 1));
-        assertEquals(FetchCheck.NOT_REPLICA, leader.onFollowerFetch(9, 1, EPOCH, 10, 1));
-        assertEquals(FetchCheck.NOT_REPLICA, leader.onFollowerFetch(1, 10, EPOCH, 10, 1));
-        assertEquals(FetchCheck.BEYOND_LOG_END, leader.onFollowerFetch(2, 20, EPOCH, 11, 1));
+        assertEquals(FetchCheck.STALE_EPOCH, leader.onFollowerFetch(2, 20, EPOCH - 1, 10, WRITABLE, 1));
+        assertEquals(FetchCheck.UNKNOWN_EPOCH, leader.onFollowerFetch(2, 20, EPOCH + 1, 10, WRITABLE, 1));
+        assertEquals(FetchCheck.STALE_EPOCH, leader.onFollowerFetch(2, 19, EPOCH, 10, WRITABLE, 1));
+        assertEquals(FetchCheck.NOT_REPLICA, leader.onFollowerFetch(9, 1, EPOCH, 10, WRITABLE, 1));
+        assertEquals(FetchCheck.NOT_REPLICA, leader.onFollowerFetch(1, 10, EPOCH, 10, WRITABLE, 1));
+        assertEquals(FetchCheck.BEYOND_LOG_END, leader.onFollowerFetch(2, 20, EPOCH, 11, WRITABLE, 1));
         assertEquals(0, leader.highWatermark());
         assertTrue(out.proposals.isEmpty());
 
-        assertEquals(FetchCheck.OK, leader.onFollowerFetch(2, 20, EPOCH, 10, 1));
+        assertEquals(FetchCheck.OK, leader.onFollowerFetch(2, 20, EPOCH, 10, WRITABLE, 1));
         assertEquals(10, leader.highWatermark());
     }
 
@@ -255,7 +256,7 @@ class PartitionLeaderTest {
         assertEquals(before, Fingerprint.of(0, LAG, leader));
 
         leader.onPreferredChecked(B.incarnation(), true);
-        leader.onFollowerFetch(2, B.incarnation(), leader.state().leaderEpoch(), 10, 1);
+        leader.onFollowerFetch(2, B.incarnation(), leader.state().leaderEpoch(), 10, WRITABLE, 1);
         assertEquals(B, out.last().yieldedBy());
     }
 
@@ -281,13 +282,13 @@ class PartitionLeaderTest {
         leader.begin(state(List.of(A, B, C), List.of()), 0, 10, 0, 0);
         fetch(C, 10, 1);
 
-        assertEquals(FetchCheck.OK, leader.onFollowerFetch(2, 21, EPOCH, 10, 2));
+        assertEquals(FetchCheck.OK, leader.onFollowerFetch(2, 21, EPOCH, 10, WRITABLE, 2));
 
         assertEquals(0, leader.highWatermark());
         assertEquals(List.of(A, C), out.last().isr());
         leader.onStateCommitted(out.last(), 3);
         assertEquals(10, leader.highWatermark());
-        assertEquals(FetchCheck.STALE_EPOCH, leader.onFollowerFetch(2, 20, EPOCH, 10, 4));
+        assertEquals(FetchCheck.STALE_EPOCH, leader.onFollowerFetch(2, 20, EPOCH, 10, WRITABLE, 4));
     }
 
     // CP-12: while a shrink is in flight both sets must have a record.
@@ -414,7 +415,7 @@ class PartitionLeaderTest {
         leader.begin(again, 0, 12, leader.highWatermark(), 2);
 
         assertEquals(12, leader.epochStartOffset());
-        assertEquals(FetchCheck.STALE_EPOCH, leader.onFollowerFetch(2, 20, EPOCH, 10, 3));
+        assertEquals(FetchCheck.STALE_EPOCH, leader.onFollowerFetch(2, 20, EPOCH, 10, WRITABLE, 3));
     }
 
     @Test
@@ -459,14 +460,14 @@ class PartitionLeaderTest {
     private static void appendAndFetch(PartitionLeader leader, long from, long to) {
         for (long offset = from + 1; offset <= to; offset++) {
             leader.onLogEnd(offset, 0, offset);
-            leader.onFollowerFetch(2, 20, EPOCH, offset, offset);
-            leader.onFollowerFetch(3, 30, EPOCH, offset, offset);
+            leader.onFollowerFetch(2, 20, EPOCH, offset, WRITABLE, offset);
+            leader.onFollowerFetch(3, 30, EPOCH, offset, WRITABLE, offset);
             leader.tick(offset);
         }
     }
 
     private void fetch(Replica replica, long offset, long nowNs) {
         assertEquals(
-                FetchCheck.OK, leader.onFollowerFetch(replica.broker(), replica.incarnation(), EPOCH, offset, nowNs));
+                FetchCheck.OK, leader.onFollowerFetch(replica.broker(), replica.incarnation(), EPOCH, offset, WRITABLE, nowNs));
     }
 }

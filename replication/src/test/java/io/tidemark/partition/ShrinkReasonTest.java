@@ -1,5 +1,6 @@
 package io.tidemark.partition;
 
+import static io.tidemark.partition.ReplicaStorage.WRITABLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
@@ -22,7 +23,7 @@ class ShrinkReasonTest {
         List<Replica> isr = List.of(LEADER, new Replica(2, 1));
         leader.onBrokers(isr, 0);
         leader.begin(PartitionState.initial(List.of(1, 2), isr, 1, Durability.REPLICATED, 1), 0, 0, 0, 0);
-        assertEquals(FetchCheck.OK, leader.onFollowerFetch(2, 1, 0, 0, 0));
+        assertEquals(FetchCheck.OK, leader.onFollowerFetch(2, 1, 0, 0, WRITABLE, 0));
     }
 
     @Test

@@ -77,7 +77,7 @@ final class LaneCluster implements AutoCloseable {
                         null,
                         0,
                         0,
-                        FileNames.CASE_SENSITIVE));
+                        FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null));
             }
         }
         for (LaneNode node : nodes) {

@@ -1,5 +1,6 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.group.GroupFixtures;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.group.GroupSettings;
@@ -46,7 +47,7 @@ final class LaneNode {
 
     /** The real service, so that tests of allocation and timers include it. */
     static final LaneService.Factory GROUPS =
-            GroupService.factory(new GroupSettings(Long.MAX_VALUE, 64L << 20), List.of());
+            GroupService.factory(GroupFixtures.settings(Long.MAX_VALUE, 0, 64L << 20), List.of());
 
     final int id;
     final Path directory;

@@ -182,7 +182,7 @@ class ParkedFetchRaceTest {
                     null,
                     0,
                     0,
-                    FileNames.CASE_SENSITIVE);
+                    FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
         }
 
         private void begin(List<BrokerRegistration> brokers, PartitionState state) {

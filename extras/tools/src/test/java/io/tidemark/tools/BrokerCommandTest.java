@@ -29,7 +29,7 @@ final class BrokerCommandTest {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PipedOutputStream parent = new PipedOutputStream();
         Terminal terminal =
-                new Terminal(new PipedInputStream(parent), new PrintStream(output, true, UTF_8), System.err, false);
+                new Terminal(new PipedInputStream(parent), new PrintStream(output, true, UTF_8), System.err, false, /* isPiped= */ false);
         try (Worker worker = Worker.named("broker-command")) {
             var run = worker.prepare(() -> Tidemark.run(
                     terminal, "broker", "--id=1", "--coordination=local:", "--data=" + data, "--exit-with-parent"));

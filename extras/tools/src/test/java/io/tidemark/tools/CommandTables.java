@@ -20,7 +20,7 @@ public final class CommandTables {
     public static Map<String, String> generate() {
         PrintStream none = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
         CommandLine root =
-                Tidemark.commandLine(new Terminal(InputStream.nullInputStream(), none, none, false), Map.of());
+                Tidemark.commandLine(new Terminal(InputStream.nullInputStream(), none, none, false, /* isPiped= */ false), Map.of());
         Map<String, String> tables = new HashMap<>();
         for (CommandHeadings.Heading heading : CommandHeadings.ALL) {
             StringBuilder table = new StringBuilder("| Command | Purpose |\n|---|---|\n");

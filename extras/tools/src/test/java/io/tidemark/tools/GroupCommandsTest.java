@@ -90,7 +90,7 @@ final class GroupCommandsTest {
     void shouldCommitNothingWhenTheOutputFails() {
         PrintStream closed = new PrintStream(OutputStream.nullOutputStream());
         closed.close();
-        Terminal terminal = new Terminal(InputStream.nullInputStream(), closed, closed, false);
+        Terminal terminal = new Terminal(InputStream.nullInputStream(), closed, closed, false, /* isPiped= */ false);
 
         assertEquals(1, Tidemark.run(terminal, arguments("consume --topic jobs --group g")));
         assertEquals(Map.of(), client.admin().listConsumerGroupOffsets("g"));

@@ -28,6 +28,6 @@ public final class HeldOutputMain {
             }
         };
         var out = new PrintStream(new BufferedOutputStream(held), false, UTF_8);
-        System.exit(Tidemark.run(new Terminal(System.in, out, System.err, false), args));
+        System.exit(Tidemark.run(new Terminal(System.in, out, System.err, false, /* isPiped= */ false), args));
     }
 }

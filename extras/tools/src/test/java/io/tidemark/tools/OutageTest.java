@@ -56,7 +56,7 @@ class OutageTest {
     void shouldExitWhenAThreadFails(String kind) {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PrintStream out = new PrintStream(output, true, UTF_8);
-        Terminal terminal = new Terminal(InputStream.nullInputStream(), out, out, false);
+        Terminal terminal = new Terminal(InputStream.nullInputStream(), out, out, false, /* isPiped= */ false);
         try (Worker worker = Worker.named("broker-command")) {
             var run = worker.prepare(
                     () -> Tidemark.run(terminal, "broker", "--id=71", "--coordination=local:", "--data=" + root));

@@ -75,10 +75,6 @@ public final class Buffers {
         return buffer;
     }
 
-    public static MutableDirectBuffer wrap(DirectBuffer bytes) {
-        return wrap(bytes, 0, bytes.capacity());
-    }
-
     public static MutableDirectBuffer wrap(DirectBuffer bytes, int index, int length) {
         final MutableDirectBuffer buffer = empty();
         buffer.wrap(bytes, index, length);

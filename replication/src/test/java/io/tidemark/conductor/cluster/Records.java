@@ -50,7 +50,7 @@ public final class Records {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE);
+                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
     }
 
     /** Stores a topic and the record of its one partition. */

@@ -1,5 +1,6 @@
 package io.tidemark.conductor.controller;
 
+import io.tidemark.controller.TopicRequests;
 import static io.tidemark.conductor.cluster.Records.P0;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -180,7 +181,7 @@ class ControllerDriverTest {
                                 null,
                                 0,
                                 0,
-                                FileNames.CASE_SENSITIVE)),
+                                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null)),
                         StandardCharsets.UTF_8));
         cluster.await("moved", () -> Records.stored(cluster).leaderEpoch() == 1);
 
@@ -427,7 +428,7 @@ class ControllerDriverTest {
     }
 
     private static CreateTopic topic(String name) {
-        return new CreateTopic(name, 3, 3, 2, Durability.REPLICATED);
+        return TopicRequests.create(name, 3, 3, 2, Durability.REPLICATED);
     }
 
     /** Registers brokers that do not run for controller. */

@@ -1,5 +1,6 @@
 package io.tidemark.conductor.controller;
 
+import io.tidemark.controller.TopicRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -61,7 +62,7 @@ class FailoverCostTest {
 
     private void createTopic(ControllerNode node, int partitions) {
         cluster.await("all brokers", () -> node.view.registrations().size() == BROKERS);
-        List<AdminResult> results = node.admin(new CreateTopic("t", partitions, 3, 2, Durability.REPLICATED));
+        List<AdminResult> results = node.admin(TopicRequests.create("t", partitions, 3, 2, Durability.REPLICATED));
         cluster.await("created", () -> !results.isEmpty());
         assertTrue(results.get(0) instanceof AdminResult.Done, results.toString());
         cluster.settle();

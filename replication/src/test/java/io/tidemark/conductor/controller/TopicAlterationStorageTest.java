@@ -1,5 +1,6 @@
 package io.tidemark.conductor.controller;
 
+import io.tidemark.controller.TopicRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 /** Changes of a topic's configuration when the controller dies between any two of their writes. */
 class TopicAlterationStorageTest {
     private static final int PARTITIONS = 3;
-    private static final AlterTopic ALTER = new AlterTopic("t", Map.of("min.isr", "1", "retention.ms", "5000"));
+    private static final AlterTopic ALTER = TopicRequests.alter("t", Map.of("min.isr", "1", "retention.ms", "5000"));
 
     // C-02: the topic's own write, then one for each partition; each is lost, or applied, or still on its
     // way when the controller dies. The next one brings all records to what the topic says.
@@ -32,7 +33,7 @@ class TopicAlterationStorageTest {
             for (int nth = 1; nth <= 1 + PARTITIONS; nth++) {
                 String where = "fault=" + fault + ", write=" + nth;
                 try (World world = new World()) {
-                    world.await(world.first.admin(new CreateTopic("t", PARTITIONS, 2, 2, Durability.REPLICATED)));
+                    world.await(world.first.admin(TopicRequests.create("t", PARTITIONS, 2, 2, Durability.REPLICATED)));
                     fault.inject(world, nth);
                     world.first.admin(ALTER);
                     world.killAtFault();

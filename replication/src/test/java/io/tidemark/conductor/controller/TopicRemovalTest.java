@@ -1,5 +1,6 @@
 package io.tidemark.conductor.controller;
 
+import io.tidemark.controller.TopicRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -36,7 +37,7 @@ class TopicRemovalTest {
     private static final DeleteTopic DELETE = new DeleteTopic("t", Optional.empty());
 
     private static CreateTopic topic(int partitions) {
-        return new CreateTopic("t", partitions, 2, 1, Durability.REPLICATED);
+        return TopicRequests.create("t", partitions, 2, 1, Durability.REPLICATED);
     }
 
     private static UUID create(World world, int partitions) {

@@ -1,5 +1,6 @@
 package io.tidemark.conductor.controller;
 
+import io.tidemark.controller.TopicRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -102,7 +103,7 @@ class TopicStorageTest {
     void shouldAddAllPartitionsOrNoneWhenTheControllerDiesAtAnyWrite() {
         forEachFault((fault, nth) -> {
             try (World world = new World()) {
-                world.await(world.first.admin(new CreateTopic("t", 1, 2, 1, Durability.REPLICATED)));
+                world.await(world.first.admin(TopicRequests.create("t", 1, 2, 1, Durability.REPLICATED)));
                 ControllerRequest more = new AddPartitions("t", PARTITIONS + 1, Placement.SPREAD, List.of());
                 fault.inject(world, nth);
                 world.first.admin(more);
@@ -147,7 +148,7 @@ class TopicStorageTest {
     @Test
     void shouldKeepThePartitionsOfATopicThatItCannotRead() {
         try (World world = new World()) {
-            world.await(world.first.admin(new CreateTopic("t", 3, 2, 1, Durability.REPLICATED)));
+            world.await(world.first.admin(TopicRequests.create("t", 3, 2, 1, Durability.REPLICATED)));
             world.cluster.put(MetadataKeys.topic("t"), "{}");
             world.first.kill();
             ControllerNode next = world.elect(2);
@@ -159,7 +160,7 @@ class TopicStorageTest {
     }
 
     private static CreateTopic topic() {
-        return new CreateTopic("t", PARTITIONS, 2, 1, Durability.REPLICATED);
+        return TopicRequests.create("t", PARTITIONS, 2, 1, Durability.REPLICATED);
     }
 
     /** The fault injected into the nth transaction from now. */

@@ -72,8 +72,4 @@ final class IsrHistory {
     int grows() {
         return grows;
     }
-
-    List<Seen> states() {
-        return Collections.unmodifiableList(states);
-    }
 }

@@ -29,10 +29,6 @@ public record Terminal(InputStream in, PrintStream out, PrintStream err, boolean
     /** Set by the launcher, because terminal detection differs between Java versions. */
     private static final String INTERACTIVE = "tidemark.interactive";
 
-    public Terminal(InputStream in, PrintStream out, PrintStream err, boolean isInteractive) {
-        this(in, out, err, isInteractive, false);
-    }
-
     /** Returns this process's streams in UTF-8. The caller must flush {@code out}, which is buffered. */
     public static Terminal standard() {
         PrintStream out = new PrintStream(

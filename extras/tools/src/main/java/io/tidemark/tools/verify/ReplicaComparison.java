@@ -15,11 +15,7 @@ public final class ReplicaComparison {
 
     /** The number of matching batches and records, and the first difference (null if there is none). */
     public record Result(
-            long batches, long records, @Nullable String difference) {
-        public boolean isEqual() {
-            return difference == null;
-        }
-    }
+            long batches, long records, @Nullable String difference) {}
 
     /** Compares one or more partition directories below {@code toOffset}. Corruption counts as a difference. */
     public static Result compare(List<Path> directories, long toOffset) throws IOException {

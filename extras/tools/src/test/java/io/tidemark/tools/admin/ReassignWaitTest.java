@@ -61,7 +61,7 @@ class ReassignWaitTest {
                 });
         PrintStream print = new PrintStream(output, true, StandardCharsets.UTF_8);
         boolean isMoved = new ReassignWait(
-                        new Terminal(InputStream.nullInputStream(), print, print, false),
+                        new Terminal(InputStream.nullInputStream(), print, print, false, /* isPiped= */ false),
                         admin,
                         new MoveTargets(broker -> Map.of()))
                 .await(

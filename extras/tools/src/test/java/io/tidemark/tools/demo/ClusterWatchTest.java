@@ -122,7 +122,7 @@ class ClusterWatchTest {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE));
+                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null));
     }
 
     private void put(Key key, byte[] value) {

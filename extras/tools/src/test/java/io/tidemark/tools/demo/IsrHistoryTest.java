@@ -58,7 +58,7 @@ class IsrHistoryTest {
 
         assertEquals(1, history.shrinks());
         assertEquals(0, history.grows());
-        assertEquals(2, history.states().size());
+        assertEquals(shrunk, history.last());
         assertTrue(history.firstSeenAfterEpoch(0).isEmpty());
     }
 }

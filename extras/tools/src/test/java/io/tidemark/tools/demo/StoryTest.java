@@ -41,7 +41,7 @@ class StoryTest {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream err = new PrintStream(bytes, true, UTF_8);
         ProgressPrinter printer =
-                new ProgressPrinter(new Terminal(InputStream.nullInputStream(), err, err, isInteractive));
+                new ProgressPrinter(new Terminal(InputStream.nullInputStream(), err, err, isInteractive, /* isPiped= */ false));
         printer.progress("read", 0, 10);
         printer.progress("read", 5, 10);
         printer.step("killed", "it");

@@ -1,5 +1,7 @@
 package io.tidemark.tools.verify;
 
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -24,7 +26,7 @@ class ReplicaComparisonTest {
 
         ReplicaComparison.Result result = compare(3);
 
-        assertTrue(result.isEqual(), String.valueOf(result.difference()));
+        assertNull(result.difference());
         assertEquals(2, result.batches());
         assertEquals(3, result.records());
     }
@@ -34,7 +36,7 @@ class ReplicaComparisonTest {
         TestSegment.at(0).batch(0, "a").batch(0, "only here").write(root.resolve("1"), 0);
         TestSegment.at(0).batch(0, "a").batch(1, "other").batch(1, "more").write(root.resolve("2"), 0);
 
-        assertTrue(compare(1).isEqual());
+        assertNull(compare(1).difference());
     }
 
     @Test
@@ -88,7 +90,7 @@ class ReplicaComparisonTest {
     }
 
     private static void assertDifference(ReplicaComparison.Result result, String prefix) {
-        assertFalse(result.isEqual());
+        assertNotNull(result.difference());
         assertTrue(String.valueOf(result.difference()).startsWith(prefix), String.valueOf(result.difference()));
     }
 }

@@ -48,7 +48,7 @@ final class Images {
                             null,
                             0,
                             0,
-                            FileNames.CASE_SENSITIVE));
+                            FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null));
         }
         ClusterImage.Builder image = ClusterImage.empty("cluster").toBuilder()
                 .brokers(brokers)

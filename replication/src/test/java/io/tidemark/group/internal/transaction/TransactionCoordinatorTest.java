@@ -1,5 +1,6 @@
 package io.tidemark.group.internal.transaction;
 
+import io.tidemark.group.GroupFixtures;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -179,7 +180,7 @@ final class TransactionCoordinatorTest {
 
     private TransactionCoordinator start(int lossEpoch) {
         var started =
-                new TransactionCoordinator(new GroupSettings(Long.MAX_VALUE, 1 << 20), log, new Host(epoch, lossEpoch));
+                new TransactionCoordinator(GroupFixtures.settings(Long.MAX_VALUE, 0, 1 << 20), log, new Host(epoch, lossEpoch));
         log.entries.forEach((offset, entry) -> started.replay(entry, offset));
         started.start(0);
         return started;
