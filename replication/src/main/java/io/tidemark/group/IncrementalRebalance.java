@@ -42,7 +42,7 @@ final class IncrementalRebalance {
     private final Group group;
     private final IncrementalPolicy policy;
     private final Ownership ownership;
-    private final Map<Member, Share> shares = new LinkedHashMap<>();
+    private final Map<Member, MemberShare> shares = new LinkedHashMap<>();
 
     private Mode mode = Mode.REQUIRED;
     private boolean areTargetsStale = true;
@@ -67,7 +67,7 @@ final class IncrementalRebalance {
                 .forEach(member -> assignments.put(member, ConsumerProtocol.decodeAssignment(member.assignment)));
         assignments.forEach((member, partitions) -> {
             member.epoch = generation;
-            shares.put(member, new Share(member, protocol));
+            shares.put(member, new MemberShare(member, protocol));
             ownership.adopt(shareOf(member), partitions, false);
         });
         // A cooperative member may still be giving up what it had when it joined.
@@ -110,7 +110,7 @@ final class IncrementalRebalance {
                         + " ms if it has crashed");
     }
 
-    private @Nullable GroupReply check(Reconcile request, Share share) {
+    private @Nullable GroupReply check(Reconcile request, MemberShare share) {
         // An earlier epoch means that replies were lost.
         boolean isValid =
                 request.epoch() >= share.oldestEpoch && request.epoch() <= share.member.epoch && !share.isAway;
@@ -120,7 +120,7 @@ final class IncrementalRebalance {
     /** Handles a join of either protocol. The member takes over the partitions of its previous join or process. */
     void admit(
             @Nullable Member previous, Member member, String classicProtocol, Consumer<GroupReply> reply, long nowMs) {
-        Share share = Objects.requireNonNullElseGet(shares.remove(previous), () -> new Share(member, classicProtocol));
+        MemberShare share = Objects.requireNonNullElseGet(shares.remove(previous), () -> new MemberShare(member, classicProtocol));
         share.isUnstored |= previous == null || member.joinBytes() > previous.joinBytes();
         // Kafka's classic consumer fails on an assignment without bytes.
         member.assign(ConsumerProtocol.decodeAssignment(share.member.assignment));
@@ -144,7 +144,7 @@ final class IncrementalRebalance {
         return isRestart || previous.epoch < group.generation() ? group.generation() : group.nextGeneration();
     }
 
-    private void heartbeat(Share share, Reconcile request, Consumer<GroupReply> reply, long nowMs) {
+    private void heartbeat(MemberShare share, Reconcile request, Consumer<GroupReply> reply, long nowMs) {
         Member member = share.member;
         boolean wasInformed = share.isInformed;
         isUnstored |= request.epoch() > share.oldestEpoch;
@@ -167,7 +167,7 @@ final class IncrementalRebalance {
         areTargetsStale |= ownership.haveTopicsChanged();
         member.await(reply, nowMs);
         boolean hasNews = request.owned() != null || share.isInformed != wasInformed;
-        if (hasNews || areTargetsStale || isUnstored || share.status == Share.Status.DUE) {
+        if (hasNews || areTargetsStale || isUnstored || share.status == MemberShare.Status.DUE) {
             scheduleStep(nowMs);
         } else {
             member.complete(assignmentOf(share), nowMs);
@@ -175,7 +175,7 @@ final class IncrementalRebalance {
     }
 
     /** Keeps the first member that finds a new topic from getting all of it, in exchange for its other partitions. */
-    private void expectMatchesOf(Share finder) {
+    private void expectMatchesOf(MemberShare finder) {
         byte[] pattern = finder.member.subscription(Reconcile.PATTERN);
         byte[] found = finder.member.subscription(Reconcile.MATCHES);
         if (!ownership.newAmong(ConsumerProtocol.decodeSubscription(found)).isEmpty()) {
@@ -186,7 +186,7 @@ final class IncrementalRebalance {
         }
     }
 
-    private void leave(Share share, boolean willReturn, long nowMs) {
+    private void leave(MemberShare share, boolean willReturn, long nowMs) {
         if (willReturn && !share.member.join.instanceId().isEmpty()) {
             share.isAway = true;
             share.member.renew(nowMs);
@@ -205,7 +205,7 @@ final class IncrementalRebalance {
 
     /** Answers the sync of a classic member, which shows that the member has received the reply to its join. */
     GroupReply sync(Member member, int epoch, long nowMs) {
-        Share share = shareOf(member);
+        MemberShare share = shareOf(member);
         if (epoch != member.epoch || !share.isClassic()) {
             return group.rebalancing();
         }
@@ -220,8 +220,8 @@ final class IncrementalRebalance {
      * previous coordinator. Returns whether that was needed.
      */
     boolean confirm(@Nullable Member member, long nowMs) {
-        Share share = shareOf(member);
-        if (share.isInformed || share.status != Share.Status.WAITING || !share.isClassic()) {
+        MemberShare share = shareOf(member);
+        if (share.isInformed || share.status != MemberShare.Status.WAITING || !share.isClassic()) {
             return false;
         }
         share.isInformed = true;
@@ -245,7 +245,7 @@ final class IncrementalRebalance {
     }
 
     private boolean areAllClassic() {
-        return shares.values().stream().allMatch(Share::isClassic);
+        return shares.values().stream().allMatch(MemberShare::isClassic);
     }
 
     private Mode nextMode() {
@@ -260,32 +260,32 @@ final class IncrementalRebalance {
 
     /** Returns whether a classic member must join again, which is its only way to get or give up partitions. */
     boolean mustJoin(Member member, int epoch) {
-        Share share = shareOf(member);
+        MemberShare share = shareOf(member);
         return epoch != member.epoch
-                || share.status == Share.Status.DUE
+                || share.status == MemberShare.Status.DUE
                 || (!isOptional() && !isReadyForClassic(share) && areAllClassic());
     }
 
     /** A classic group has one generation. Some assignors ignore what a member with an older one owns. */
-    private boolean isReadyForClassic(Share share) {
+    private boolean isReadyForClassic(MemberShare share) {
         return share.isClassic() && share.isInformed && share.member.epoch == group.generation();
     }
 
     /** An earlier epoch is valid for the partitions that the member has had ever since. */
     GroupReply checkEpoch(Member member, int epoch, @Nullable List<GroupOffset> offsets) {
-        Share share = shareOf(member);
+        MemberShare share = shareOf(member);
         boolean isValid =
                 epoch == member.epoch || (epoch < member.epoch && (offsets == null || hasKept(share, offsets, epoch)));
         return isValid && !share.isAway ? GroupReply.OK : wrongEpoch(share, epoch);
     }
 
     /** A native consumer that has lost all its partitions commits no offsets, and its transaction must still fail. */
-    private boolean hasKept(Share share, List<GroupOffset> offsets, int epoch) {
+    private boolean hasKept(MemberShare share, List<GroupOffset> offsets, int epoch) {
         return !(offsets.isEmpty() && share.isClassic())
                 && offsets.stream().allMatch(at -> ownership.isOwnedSince(share, at, epoch));
     }
 
-    private GroupReply wrongEpoch(Share share, int epoch) {
+    private GroupReply wrongEpoch(MemberShare share, int epoch) {
         return group.error(
                 share.isClassic() ? ErrorCode.ILLEGAL_GENERATION : ErrorCode.STALE_MEMBER_EPOCH,
                 "epoch=" + epoch + ", current=" + share.member.epoch);
@@ -330,7 +330,7 @@ final class IncrementalRebalance {
             awaitAllJoins(nowMs);
             return;
         }
-        Set<Share> changed = new HashSet<>();
+        Set<MemberShare> changed = new HashSet<>();
         ownership.advance(share -> {
             // A classic member learns an epoch only from its join, which has raised it.
             if (changed.add(share) && !share.isClassic()) {
@@ -355,12 +355,12 @@ final class IncrementalRebalance {
     }
 
     private void replyToWaiting(GroupReply stored, long nowMs) {
-        Set<Share> owners = ownership.partitionsBy(slot -> slot.owner).keySet();
+        Set<MemberShare> owners = ownership.partitionsBy(slot -> slot.owner).keySet();
         shares.forEach((member, share) -> {
             share.isUnstored &= isUnstored;
             // With an empty assignment, the member would learn of its first partitions only at a later heartbeat.
             boolean awaitsFirst =
-                    member.allowsIncremental() && share.status == Share.Status.WAITING && !owners.contains(share);
+                    member.allowsIncremental() && share.status == MemberShare.Status.WAITING && !owners.contains(share);
             if (member.isWaiting() && (isUnstored || !awaitsFirst)) {
                 member.complete(isUnstored ? stored : assignmentOf(share), nowMs);
             }
@@ -377,15 +377,15 @@ final class IncrementalRebalance {
             return;
         }
         shares.forEach((member, share) -> {
-            share.raise(Share.Status.DUE);
+            share.raise(MemberShare.Status.DUE);
             share.setAwaited(!member.isWaiting(), nowMs);
         });
     }
 
-    private void updateAssignments(Set<Share> changed) {
-        Map<Share, List<TopicPartition>> assigned =
+    private void updateAssignments(Set<MemberShare> changed) {
+        Map<MemberShare, List<TopicPartition>> assigned =
                 ownership.partitionsBy(slot -> changed.contains(slot.owner) ? slot.assignee() : null);
-        for (Share share : changed) {
+        for (MemberShare share : changed) {
             share.member.assign(assigned.getOrDefault(share, List.of()));
             share.isInformed &= share.isClassic();
         }
@@ -402,10 +402,10 @@ final class IncrementalRebalance {
     }
 
     /** The reply names no leader, so that a classic member does not assign. */
-    private GroupReply assignmentOf(Share share) {
+    private GroupReply assignmentOf(MemberShare share) {
         Member member = share.member;
         GroupReply.Summary summary =
-                summary(share.status == Share.Status.SETTLED, member.epoch, share.classicProtocol, "");
+                summary(share.status == MemberShare.Status.SETTLED, member.epoch, share.classicProtocol, "");
         return GroupReply.OK
                 .withMemberId(member.id)
                 .withGroups(
@@ -414,7 +414,7 @@ final class IncrementalRebalance {
 
     /** Names a leader unless the group needs the consumer protocol, so that Kafka's tools show a classic group. */
     GroupReply.Summary summary() {
-        boolean isSettled = shares.values().stream().allMatch(share -> share.status == Share.Status.SETTLED);
+        boolean isSettled = shares.values().stream().allMatch(share -> share.status == MemberShare.Status.SETTLED);
         return summary(
                 isSettled && !areTargetsStale,
                 group.generation(),
@@ -432,7 +432,7 @@ final class IncrementalRebalance {
         if (mode == Mode.ENDING || mode == Mode.KEPT) {
             return group.describeClassic(Reconcile.RANGE);
         }
-        Map<Share, List<TopicPartition>> targets = ownership.partitionsBy(slot -> slot.target);
+        Map<MemberShare, List<TopicPartition>> targets = ownership.partitionsBy(slot -> slot.target);
         List<GroupReply.Member> members = group.members().stream()
                 .map(this::shareOf)
                 .map(share -> share.describe(targets.getOrDefault(share, List.of())))
@@ -458,7 +458,7 @@ final class IncrementalRebalance {
     /** Encodes what the group's record has after its members. */
     byte[] encode() {
         RecordFields.Output out = new RecordFields.Output();
-        List<Share> ordered = group.members().stream().map(this::shareOf).toList();
+        List<MemberShare> ordered = group.members().stream().map(this::shareOf).toList();
         ordered.forEach(share -> out.string(share.classicProtocol)
                 .int32(share.member.epoch)
                 .int32(share.oldestEpoch)
@@ -469,7 +469,7 @@ final class IncrementalRebalance {
 
     void restore(List<Member> members, ByteBuffer in) {
         for (Member member : members) {
-            Share share = new Share(member, RecordFields.string(in));
+            MemberShare share = new MemberShare(member, RecordFields.string(in));
             member.epoch = in.getInt();
             share.oldestEpoch = in.getInt();
             share.isAway = RecordFields.flag(in);
@@ -480,7 +480,7 @@ final class IncrementalRebalance {
         sharedBytes = Subscriptions.sharedBytes(members);
     }
 
-    private Share shareOf(@Nullable Member member) {
+    private MemberShare shareOf(@Nullable Member member) {
         return Objects.requireNonNull(shares.get(member));
     }
 }

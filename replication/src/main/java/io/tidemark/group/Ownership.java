@@ -22,7 +22,7 @@ final class Ownership {
     private static final Comparator<TopicPartition> ORDER =
             Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
-    private final Map<TopicPartition, Slot> slots = new TreeMap<>(ORDER);
+    private final Map<TopicPartition, PartitionSlot> slots = new TreeMap<>(ORDER);
     /** The subscribed topics, as they were when the targets were chosen. */
     private final Map<String, TopicShape> subscribed = new TreeMap<>();
 
@@ -33,9 +33,9 @@ final class Ownership {
     }
 
     /** Records what a member has from the classic protocol, except for partitions that have an owner. */
-    void adopt(Share share, List<TopicPartition> partitions, boolean areRevoked) {
+    void adopt(MemberShare share, List<TopicPartition> partitions, boolean areRevoked) {
         for (TopicPartition name : partitions) {
-            Slot slot = slots.computeIfAbsent(name, Slot::new);
+            PartitionSlot slot = slots.computeIfAbsent(name, PartitionSlot::new);
             if (slot.owner == null) {
                 slot.grant(share);
                 slot.isRevoked = areRevoked;
@@ -47,10 +47,10 @@ final class Ownership {
      * Takes a member's list of what it reads, and returns whether that must be stored, since a member reports a change
      * only once. A join also fences the member's earlier commits for all other partitions.
      */
-    boolean report(Share share, List<TopicPartition> owned, boolean isJoin) {
+    boolean report(MemberShare share, List<TopicPartition> owned, boolean isJoin) {
         boolean mustStore = false;
         Set<TopicPartition> kept = new HashSet<>(owned);
-        for (Slot slot : slots.values()) {
+        for (PartitionSlot slot : slots.values()) {
             if (slot.owner == share) {
                 mustStore |= slot.isRevoked && slot.isDropped == kept.contains(slot.name);
                 slot.isDropped = !kept.contains(slot.name);
@@ -65,11 +65,11 @@ final class Ownership {
     void freeAllOf(Set<Member> removed) {
         slots.values().stream()
                 .filter(slot -> slot.owner != null && removed.contains(slot.owner.member))
-                .forEach(Slot::free);
+                .forEach(PartitionSlot::free);
     }
 
-    boolean isOwnedSince(Share share, GroupOffset at, int epoch) {
-        Slot slot = slots.get(new TopicPartition(at.topic(), at.partition()));
+    boolean isOwnedSince(MemberShare share, GroupOffset at, int epoch) {
+        PartitionSlot slot = slots.get(new TopicPartition(at.topic(), at.partition()));
         return slot != null && slot.owner == share && slot.epoch <= epoch;
     }
 
@@ -78,7 +78,7 @@ final class Ownership {
     }
 
     boolean hasMoves() {
-        return slots.values().stream().anyMatch(Slot::isMoving);
+        return slots.values().stream().anyMatch(PartitionSlot::isMoving);
     }
 
     boolean haveTopicsChanged() {
@@ -86,21 +86,21 @@ final class Ownership {
                 .anyMatch(known -> !shapes.apply(known.getKey()).equals(known.getValue()));
     }
 
-    void chooseTargets(Collection<Share> shares) {
+    void chooseTargets(Collection<MemberShare> shares) {
         Targets targets = new Targets(shares);
         subscribed.clear();
         for (String topic : targets.topics()) {
             TopicShape shape = shapes.apply(topic);
             subscribed.put(topic, shape);
             for (int partition = 0; partition < shape.partitions(); partition++) {
-                slots.computeIfAbsent(new TopicPartition(topic, partition), Slot::new)
+                slots.computeIfAbsent(new TopicPartition(topic, partition), PartitionSlot::new)
                         .belongTo(shape);
             }
         }
         targets.assign(slots.values(), this::isSubscribed);
     }
 
-    private boolean isSubscribed(Slot slot) {
+    private boolean isSubscribed(PartitionSlot slot) {
         TopicShape shape = subscribed.getOrDefault(slot.name.topic(), TopicShape.ABSENT);
         return shape.equals(TopicShape.UNKNOWN) || slot.name.partition() < shape.partitions();
     }
@@ -110,10 +110,10 @@ final class Ownership {
      *
      * @param beforeChange is called for a member before each change of its partitions
      */
-    void advance(Consumer<Share> beforeChange) {
-        Set<Share> revoking = new HashSet<>();
-        for (Slot slot : slots.values()) {
-            Share owner = slot.owner;
+    void advance(Consumer<MemberShare> beforeChange) {
+        Set<MemberShare> revoking = new HashSet<>();
+        for (PartitionSlot slot : slots.values()) {
+            MemberShare owner = slot.owner;
             if (owner == null) {
                 continue;
             }
@@ -135,8 +135,8 @@ final class Ownership {
             }
         }
         slots.values().removeIf(slot -> slot.owner == null && slot.target == null);
-        for (Slot slot : slots.values()) {
-            Share target = slot.target;
+        for (PartitionSlot slot : slots.values()) {
+            MemberShare target = slot.target;
             if (slot.owner == null && target != null && target.canTake() && !revoking.contains(target)) {
                 beforeChange.accept(target);
                 slot.grant(target);
@@ -145,30 +145,30 @@ final class Ownership {
     }
 
     /** Sets the status and the deadline of each member. */
-    void review(Collection<Share> shares, long nowMs) {
-        shares.forEach(share -> share.status = Share.Status.SETTLED);
-        for (Slot slot : slots.values()) {
+    void review(Collection<MemberShare> shares, long nowMs) {
+        shares.forEach(share -> share.status = MemberShare.Status.SETTLED);
+        for (PartitionSlot slot : slots.values()) {
             boolean isMoving = slot.isMoving();
             if (isMoving && slot.owner != null) {
-                slot.owner.raise(slot.isDropped ? Share.Status.WAITING : Share.Status.DUE);
+                slot.owner.raise(slot.isDropped ? MemberShare.Status.WAITING : MemberShare.Status.DUE);
             }
             if (isMoving && slot.target != null) {
-                slot.target.raise(slot.owner == null ? Share.Status.DUE : Share.Status.WAITING);
+                slot.target.raise(slot.owner == null ? MemberShare.Status.DUE : MemberShare.Status.WAITING);
             }
         }
-        Set<Share> revoking =
+        Set<MemberShare> revoking =
                 partitionsBy(slot -> slot.isRevoked ? slot.owner : null).keySet();
-        for (Share share : shares) {
+        for (MemberShare share : shares) {
             share.setAwaited(
-                    revoking.contains(share) || (share.isClassic() && share.status == Share.Status.DUE), nowMs);
+                    revoking.contains(share) || (share.isClassic() && share.status == MemberShare.Status.DUE), nowMs);
         }
     }
 
     /** Groups the partitions by a member, and omits those for which the function returns null. */
-    Map<Share, List<TopicPartition>> partitionsBy(Function<Slot, @Nullable Share> memberOf) {
-        Map<Share, List<TopicPartition>> partitions = new HashMap<>();
-        for (Slot slot : slots.values()) {
-            Share share = memberOf.apply(slot);
+    Map<MemberShare, List<TopicPartition>> partitionsBy(Function<PartitionSlot, @Nullable MemberShare> memberOf) {
+        Map<MemberShare, List<TopicPartition>> partitions = new HashMap<>();
+        for (PartitionSlot slot : slots.values()) {
+            MemberShare share = memberOf.apply(slot);
             if (share != null) {
                 partitions.computeIfAbsent(share, key -> new ArrayList<>()).add(slot.name);
             }
@@ -190,16 +190,16 @@ final class Ownership {
     }
 
     /** The size does not depend on the owners, so a grant cannot make the record too large. */
-    void write(RecordFields.Output out, Collection<Share> shares) {
-        Map<Share, Integer> indexes = new HashMap<>();
+    void write(RecordFields.Output out, Collection<MemberShare> shares) {
+        Map<MemberShare, Integer> indexes = new HashMap<>();
         shares.forEach(share -> indexes.put(share, indexes.size()));
         out.bytes(ConsumerProtocol.encodeAssignment(slots.keySet()));
         slots.values().forEach(slot -> slot.write(out.int32(indexes.getOrDefault(slot.owner, -1))));
     }
 
-    void read(ByteBuffer in, List<Share> shares) {
+    void read(ByteBuffer in, List<MemberShare> shares) {
         for (TopicPartition name : ConsumerProtocol.decodeAssignment(RecordFields.bytes(in))) {
-            Slot slot = slots.computeIfAbsent(name, Slot::new);
+            PartitionSlot slot = slots.computeIfAbsent(name, PartitionSlot::new);
             int owner = in.getInt();
             slot.owner = owner < 0 ? null : shares.get(owner);
             slot.read(in);

@@ -14,18 +14,18 @@ import org.jspecify.annotations.Nullable;
  * member for each partition number, so the topics stay co-partitioned.
  */
 final class RangeTargets {
-    private final List<Share> readers;
-    private final List<List<Slot>> topics;
+    private final List<MemberShare> readers;
+    private final List<List<PartitionSlot>> topics;
     /** By partition number. */
-    private final @Nullable Share[] chosen;
+    private final @Nullable MemberShare[] chosen;
     /** How many more partition numbers each reader gets. */
-    private final Map<Share, Integer> room = new HashMap<>();
+    private final Map<MemberShare, Integer> room = new HashMap<>();
 
     /** Takes the readers in the order of their ranges, and the sorted partitions of each topic. */
-    RangeTargets(List<Share> readers, List<List<Slot>> topics) {
+    RangeTargets(List<MemberShare> readers, List<List<PartitionSlot>> topics) {
         this.readers = readers;
         this.topics = topics;
-        chosen = new Share[topics.get(0).size()];
+        chosen = new MemberShare[topics.get(0).size()];
     }
 
     /** Gives Kafka's result, which depends only on the order of the readers. */
@@ -37,21 +37,21 @@ final class RangeTargets {
     /** Gives shares of the same sizes, but moves as few partitions as possible. */
     void assignStickily() {
         // A topic that the members subscribe to one after the other has fewer holders, and follows the older topics.
-        List<Slot> model = topics.stream()
+        List<PartitionSlot> model = topics.stream()
                 .max(Comparator.comparingInt(topic -> countByHolder(topic).size()))
                 .orElseThrow();
-        Map<Share, Integer> held = countByHolder(model);
-        List<Share> byHeld = new ArrayList<>(readers);
+        Map<MemberShare, Integer> held = countByHolder(model);
+        List<MemberShare> byHeld = new ArrayList<>(readers);
         byHeld.sort(Comparator.comparingInt(reader -> -held.getOrDefault(reader, 0)));
         shareOut(byHeld);
-        keep(model, Slot::assignee);
+        keep(model, PartitionSlot::assignee);
         keep(model, slot -> slot.target);
         assignRest();
     }
 
     /** A partition that is in no assignment counts for the member that waits for it. */
-    private static Map<Share, Integer> countByHolder(List<Slot> topic) {
-        Map<Share, Integer> counts = new HashMap<>();
+    private static Map<MemberShare, Integer> countByHolder(List<PartitionSlot> topic) {
+        Map<MemberShare, Integer> counts = new HashMap<>();
         topic.stream()
                 .map(slot -> slot.assignee() != null ? slot.assignee() : slot.target)
                 .filter(Objects::nonNull)
@@ -60,15 +60,15 @@ final class RangeTargets {
     }
 
     /** The first members get the remainder. */
-    private void shareOut(List<Share> members) {
+    private void shareOut(List<MemberShare> members) {
         for (int i = 0; i < members.size(); i++) {
             room.put(members.get(i), chosen.length / members.size() + (i < chosen.length % members.size() ? 1 : 0));
         }
     }
 
-    private void keep(List<Slot> topic, Function<Slot, @Nullable Share> holderOf) {
+    private void keep(List<PartitionSlot> topic, Function<PartitionSlot, @Nullable MemberShare> holderOf) {
         for (int number = 0; number < chosen.length; number++) {
-            Share holder = holderOf.apply(topic.get(number));
+            MemberShare holder = holderOf.apply(topic.get(number));
             if (chosen[number] == null && holder != null && hasRoom(holder)) {
                 choose(number, holder);
             }
@@ -89,15 +89,15 @@ final class RangeTargets {
     }
 
     /** Returns the member for a partition number, after one of the two ways to assign. */
-    Share targetOf(int number) {
+    MemberShare targetOf(int number) {
         return Objects.requireNonNull(chosen[number]);
     }
 
-    private boolean hasRoom(Share member) {
+    private boolean hasRoom(MemberShare member) {
         return room.getOrDefault(member, 0) > 0;
     }
 
-    private void choose(int number, Share member) {
+    private void choose(int number, MemberShare member) {
         chosen[number] = member;
         room.merge(member, -1, Integer::sum);
     }

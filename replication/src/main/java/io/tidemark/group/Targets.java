@@ -18,20 +18,20 @@ import java.util.stream.Collectors;
 /** One run of an assignor, which decides what partitions the members of an incremental group should have. */
 final class Targets {
     /** Static members sort by instance id, so that they keep their ranges when they restart. */
-    private static final Comparator<Share> ORDER = Comparator.comparing(
-                    (Share share) -> share.member.join.instanceId().isEmpty())
+    private static final Comparator<MemberShare> ORDER = Comparator.comparing(
+                    (MemberShare share) -> share.member.join.instanceId().isEmpty())
             .thenComparing(share -> share.member.join.instanceId())
             .thenComparing(share -> share.member.id);
 
-    private final List<Share> shares;
-    private final Map<Share, Integer> indexes = new HashMap<>();
+    private final List<MemberShare> shares;
+    private final Map<MemberShare, Integer> indexes = new HashMap<>();
     /** By topic, the indexes of the members that subscribe to it. */
     private final Map<String, BitSet> readers = new TreeMap<>();
 
     private final int[] loads;
     private final Set<Integer> byLoad;
 
-    Targets(Collection<Share> members) {
+    Targets(Collection<MemberShare> members) {
         shares = members.stream().sorted(ORDER).toList();
         loads = new int[shares.size()];
         byLoad = new TreeSet<>(
@@ -51,8 +51,8 @@ final class Targets {
     }
 
     /** Returns the assignor that most members name. Classic members count only while there are no others. */
-    static String electAssignor(Collection<Share> members) {
-        boolean areClassic = members.stream().allMatch(Share::isClassic);
+    static String electAssignor(Collection<MemberShare> members) {
+        boolean areClassic = members.stream().allMatch(MemberShare::isClassic);
         int lead = members.stream()
                 .map(share -> areClassic ? share.classicProtocol : share.text(GroupRequest.Reconcile.ASSIGNOR))
                 .filter(name -> !name.isEmpty())
@@ -66,9 +66,9 @@ final class Targets {
     }
 
     /** Sets the targets of the sorted partitions. Those that are not subscribed get none. */
-    void assign(Collection<Slot> all, Predicate<Slot> isSubscribed) {
+    void assign(Collection<PartitionSlot> all, Predicate<PartitionSlot> isSubscribed) {
         all.stream().filter(isSubscribed.negate()).forEach(slot -> slot.target = null);
-        List<Slot> slots = all.stream().filter(isSubscribed).toList();
+        List<PartitionSlot> slots = all.stream().filter(isSubscribed).toList();
         if (electAssignor(shares).equals(GroupRequest.Reconcile.RANGE)) {
             assignRanges(slots);
         } else {
@@ -83,11 +83,11 @@ final class Targets {
     /** Topics with the same layout stay co-partitioned. */
     private record Layout(BitSet readers, int partitions) {}
 
-    private void assignRanges(List<Slot> slots) {
+    private void assignRanges(List<PartitionSlot> slots) {
         boolean isSticky = shares.stream().allMatch(Targets::allowsStickyRanges);
-        Map<String, List<Slot>> topics = slots.stream()
+        Map<String, List<PartitionSlot>> topics = slots.stream()
                 .collect(Collectors.groupingBy(slot -> slot.name.topic(), TreeMap::new, Collectors.toList()));
-        Map<Layout, List<List<Slot>>> byLayout = topics.values().stream()
+        Map<Layout, List<List<PartitionSlot>>> byLayout = topics.values().stream()
                 .collect(Collectors.groupingBy(topic -> new Layout(readersOf(topic.get(0)), topic.size())));
         byLayout.forEach((layout, alike) -> {
             RangeTargets ranges = new RangeTargets(
@@ -97,7 +97,7 @@ final class Targets {
             } else {
                 ranges.assignConsecutively();
             }
-            for (List<Slot> topic : alike) {
+            for (List<PartitionSlot> topic : alike) {
                 for (int number = 0; number < topic.size(); number++) {
                     topic.get(number).target = ranges.targetOf(number);
                 }
@@ -109,17 +109,17 @@ final class Targets {
      * A Kafka consumer that names {@code range} expects Kafka's result. A static member's range follows from its
      * instance id, so its process may rely on getting the same partition numbers in another group.
      */
-    private static boolean allowsStickyRanges(Share share) {
+    private static boolean allowsStickyRanges(MemberShare share) {
         return share.isClassic()
                 && share.member.allowsIncremental()
                 && share.member.join.instanceId().isEmpty();
     }
 
-    private void assignUniformly(List<Slot> slots) {
+    private void assignUniformly(List<PartitionSlot> slots) {
         // A partition's rank is its target's load just after getting it. The most loaded members thus give first, and
         // they start with what they do not have yet.
-        Map<Slot, Integer> ranks = new HashMap<>();
-        for (Slot slot : slots) {
+        Map<PartitionSlot, Integer> ranks = new HashMap<>();
+        for (PartitionSlot slot : slots) {
             Integer owner = indexes.get(slot.assignee());
             if (owner != null && readersOf(slot).get(owner)) {
                 ranks.put(slot, give(slot, owner));
@@ -135,11 +135,11 @@ final class Targets {
     }
 
     /** Ends because each move lowers the sum of the squared loads. */
-    private void balance(List<Slot> candidates) {
+    private void balance(List<PartitionSlot> candidates) {
         boolean hasMoved;
         do {
             hasMoved = false;
-            for (Slot slot : candidates) {
+            for (PartitionSlot slot : candidates) {
                 int from = Objects.requireNonNull(indexes.get(slot.target));
                 int to = leastLoadedReader(slot);
                 if (loads[from] > loads[to] + 1) {
@@ -152,7 +152,7 @@ final class Targets {
     }
 
     /** Returns the member's new load. */
-    private int give(Slot slot, int member) {
+    private int give(PartitionSlot slot, int member) {
         slot.target = shares.get(member);
         addLoad(member, 1);
         return loads[member];
@@ -164,11 +164,11 @@ final class Targets {
         byLoad.add(member);
     }
 
-    private int leastLoadedReader(Slot slot) {
+    private int leastLoadedReader(PartitionSlot slot) {
         return byLoad.stream().filter(readersOf(slot)::get).findFirst().orElseThrow();
     }
 
-    private BitSet readersOf(Slot slot) {
+    private BitSet readersOf(PartitionSlot slot) {
         return Objects.requireNonNull(readers.get(slot.name.topic()));
     }
 }

@@ -25,9 +25,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The {@code range} assignor. A member's id is one letter, and "aab" lists the targets of partitions 0 to 2. */
 class TargetsTest {
-    private final Map<String, Share> members = new LinkedHashMap<>();
+    private final Map<String, MemberShare> members = new LinkedHashMap<>();
     private final Map<String, List<String>> subscriptions = new TreeMap<>();
-    private final Map<String, List<Slot>> topics = new TreeMap<>();
+    private final Map<String, List<PartitionSlot>> topics = new TreeMap<>();
 
     @Test
     void shouldStartWithConsecutiveRanges() {
@@ -146,10 +146,10 @@ class TargetsTest {
         members.put(
                 "a",
                 switch (kind) {
-                    case "static" -> new Share(member("a", "host", marked("t")), Reconcile.RANGE);
+                    case "static" -> new MemberShare(member("a", "host", marked("t")), Reconcile.RANGE);
                     case "classic Kafka consumer" ->
-                        new Share(member("a", "", new Entry(Reconcile.RANGE, names)), Reconcile.RANGE);
-                    default -> new Share(member("a", "", new Entry(Reconcile.NAMES, names), assignor), "");
+                        new MemberShare(member("a", "", new Entry(Reconcile.RANGE, names)), Reconcile.RANGE);
+                    default -> new MemberShare(member("a", "", new Entry(Reconcile.NAMES, names), assignor), "");
                 });
         settle();
         assertEquals("aabbcc", targets("t"));
@@ -209,8 +209,8 @@ class TargetsTest {
     /** In a settled group, only the partitions of the member that comes or goes may move. */
     private void checkJoinAndLeave(String id) {
         assign();
-        assertTrue(slots().stream().noneMatch(Slot::isMoving));
-        Share joined = members.containsKey(id) ? null : subscribe(id, "t", "u", "v");
+        assertTrue(slots().stream().noneMatch(PartitionSlot::isMoving));
+        MemberShare joined = members.containsKey(id) ? null : subscribe(id, "t", "u", "v");
         assign();
         assertTrue(slots().stream().allMatch(slot -> !slot.isMoving() || slot.target == joined));
         settle();
@@ -222,14 +222,14 @@ class TargetsTest {
     }
 
     private void grow(String topic, int partitions) {
-        List<Slot> slots = topics.computeIfAbsent(topic, name -> new ArrayList<>());
+        List<PartitionSlot> slots = topics.computeIfAbsent(topic, name -> new ArrayList<>());
         IntStream.range(slots.size(), partitions)
-                .forEach(number -> slots.add(new Slot(new TopicPartition(topic, number))));
+                .forEach(number -> slots.add(new PartitionSlot(new TopicPartition(topic, number))));
     }
 
-    private Share subscribe(String id, String... names) {
+    private MemberShare subscribe(String id, String... names) {
         Member member = member(id, "", marked(names));
-        Share share = members.computeIfAbsent(id, absent -> new Share(member, Reconcile.RANGE));
+        MemberShare share = members.computeIfAbsent(id, absent -> new MemberShare(member, Reconcile.RANGE));
         share.onJoined(member, Reconcile.RANGE);
         subscriptions.put(id, List.of(names));
         return share;
@@ -246,9 +246,9 @@ class TargetsTest {
     }
 
     private void leave(String id) {
-        Share left = members.remove(id);
+        MemberShare left = members.remove(id);
         subscriptions.remove(id);
-        slots().stream().filter(slot -> slot.owner == left).forEach(Slot::free);
+        slots().stream().filter(slot -> slot.owner == left).forEach(PartitionSlot::free);
     }
 
     private void assign() {
@@ -258,13 +258,13 @@ class TargetsTest {
 
     private void settle() {
         assign();
-        for (Slot slot : slots()) {
+        for (PartitionSlot slot : slots()) {
             slot.free();
             slot.owner = slot.target;
         }
     }
 
-    private List<Slot> slots() {
+    private List<PartitionSlot> slots() {
         return topics.values().stream().flatMap(List::stream).toList();
     }
 

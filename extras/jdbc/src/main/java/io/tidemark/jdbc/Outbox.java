@@ -37,10 +37,10 @@ import javax.sql.DataSource;
  */
 public final class Outbox implements AutoCloseable {
     private final Database database;
-    private final Sender sender;
-    private final Census census;
+    private final RowInserter sender;
+    private final OtherClusterCounts census;
     private final Waker waker;
-    private final Monitor monitor;
+    private final OutboxMonitor monitor;
     private final Relay relay;
     private final Thread wakerThread;
     private final Thread monitorThread;
@@ -61,15 +61,15 @@ public final class Outbox implements AutoCloseable {
         OutboxSql sql = new OutboxSql(database, settings.name, settings.takeover);
         RelayDatabase relayDatabase = new RelayDatabase(settings.takeover);
         GroupTable groups = new GroupTable(sql);
-        Writer writer = new Writer(groups);
-        sender = new Sender(sql, relayDatabase, writer);
-        Floor floor = new Floor(sql);
-        census = new Census(sql, floor);
+        WriterIdentity writer = new WriterIdentity(groups);
+        sender = new RowInserter(sql, relayDatabase, writer);
+        ScanFloor floor = new ScanFloor(sql);
+        census = new OtherClusterCounts(sql, floor);
         OutboxTable table = new OutboxTable(sql, groups, relayDatabase, writer, floor);
         waker = new Waker(partition.topic());
         Relay.Setup setup = new Relay.Setup(table, groups, writer, partition, producer, settings.takeover);
         relay = new Relay(setup, waker, connector, settings.adoptsRows);
-        monitor = new Monitor(writer, floor, census, relay::hasSeenRows, settings.takeover);
+        monitor = new OutboxMonitor(writer, floor, census, relay::hasSeenRows, settings.takeover);
         wakerThread = new Runner("tidemark-outbox-waker-" + settings.name, Runner.DETACHED).newThread(waker::run);
         monitorThread = new Runner("tidemark-outbox-monitor-" + settings.name, Runner.DETACHED).newThread(monitor::run);
         relayThread = new Runner("tidemark-outbox-" + settings.name, Runner.DETACHED).newThread(relay::run, () -> {

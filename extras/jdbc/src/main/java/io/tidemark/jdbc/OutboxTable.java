@@ -22,7 +22,7 @@ final class OutboxTable {
      * Steps through the index from topic to topic, so its cost does not depend on the backlog. An instance that does
      * not know its cluster sees all rows.
      */
-    private static final String HEADS = "WITH RECURSIVE " + Floor.OWN + """
+    private static final String HEADS = "WITH RECURSIVE " + ScanFloor.OWN + """
             , topics AS (
                 SELECT '' COLLATE "C" AS topic
                 UNION ALL
@@ -67,7 +67,7 @@ final class OutboxTable {
                     WHERE NOT EXISTS (
                         SELECT FROM held WHERE topic = r.topic AND id <= r.id AND (key = r.key OR id = r.id))
                     ORDER BY topic, id LIMIT ?) free) batch
-            WHERE bytes_before < ? ORDER BY id""".formatted(Floor.OWN, BYTES);
+            WHERE bytes_before < ? ORDER BY id""".formatted(ScanFloor.OWN, BYTES);
 
     private static final String READ = BATCH.replace(":candidates", CANDIDATES);
     private static final String READ_PAST_TOKENS = BATCH.replace(":candidates", CANDIDATES_PAST_TOKENS);
@@ -144,10 +144,10 @@ final class OutboxTable {
     private final OutboxSql sql;
     private final GroupTable groups;
     private final RelayDatabase relayDatabase;
-    private final Writer writer;
-    private final Floor floor;
+    private final WriterIdentity writer;
+    private final ScanFloor floor;
 
-    OutboxTable(OutboxSql sql, GroupTable groups, RelayDatabase relayDatabase, Writer writer, Floor floor) {
+    OutboxTable(OutboxSql sql, GroupTable groups, RelayDatabase relayDatabase, WriterIdentity writer, ScanFloor floor) {
         this.sql = sql;
         this.groups = groups;
         this.relayDatabase = relayDatabase;

@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps an instance in the outbox's group, and runs a {@link Term} while it owns the partition. After any error it
+ * Keeps an instance in the outbox's group, and runs a {@link RelayTerm} while it owns the partition. After any error it
  * leaves the group, so that an instance without that problem takes over. Owned by its thread, except for
  * {@link #status}, {@link #hasSeenRows} and {@link #stop}.
  */
@@ -42,7 +42,7 @@ final class Relay implements IncrementalRebalanceListener {
     record Setup(
             OutboxTable table,
             GroupTable groups,
-            Writer writer,
+            WriterIdentity writer,
             TopicPartition partition,
             ProducerConfig.Builder producer,
             Duration takeover) {}
@@ -53,7 +53,7 @@ final class Relay implements IncrementalRebalanceListener {
     private volatile Survey survey;
     private volatile @Nullable Client client;
     private volatile @Nullable Consumer consumer;
-    private volatile @Nullable Term term;
+    private volatile @Nullable RelayTerm term;
     private volatile @Nullable Throwable failure;
     private volatile boolean isStopped;
     private boolean mustAdopt;
@@ -137,13 +137,13 @@ final class Relay implements IncrementalRebalanceListener {
             // One more batch publishes what was committed just before the stop.
             isLast = isStopped;
             if (term == null && member.assignment().contains(setup.partition)) {
-                term = new Term(setup, connected, member);
+                term = new RelayTerm(setup, connected, member);
             }
             survey = setup.table.survey();
             if (!survey.group().suffix().equals(suffix)) {
                 return;
             }
-            Term own = term;
+            RelayTerm own = term;
             if (own != null) {
                 isBusy = own.relay(survey, member.groupPositions().offsets().get(setup.partition));
                 if (isIdle || isLast) {
@@ -196,7 +196,7 @@ final class Relay implements IncrementalRebalanceListener {
 
     @Override
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-        Term ended = term;
+        RelayTerm ended = term;
         term = null;
         if (ended != null) {
             ended.close();
@@ -245,7 +245,7 @@ final class Relay implements IncrementalRebalanceListener {
 
     OutboxStatus status() {
         Survey last = survey;
-        Term own = term;
+        RelayTerm own = term;
         Duration since = Duration.ofNanos(System.nanoTime() - last.atNs());
         Duration age = last.heads().stream()
                 .map(head -> since.plusMillis(head.ageMs()))

@@ -205,7 +205,7 @@ class OutboxClustersTest extends DatabaseCase {
 
     @Test
     void shouldKeepTheTokenUntilItsClusterIsStored() throws SQLException {
-        Writer writer = new Writer(new GroupTable(new OutboxSql(new Database(pool, "tidemark_outbox"), name, LEASE)));
+        WriterIdentity writer = new WriterIdentity(new GroupTable(new OutboxSql(new Database(pool, "tidemark_outbox"), name, LEASE)));
         String token = writer.tag();
         sql("REVOKE INSERT ON tidemark_outbox_group FROM tidemark");
         assertThrows(SQLException.class, () -> writer.onConnected("c"));
@@ -264,7 +264,7 @@ class OutboxClustersTest extends DatabaseCase {
         first.close();
         Outbox second = stoppedInOtherCluster();
         OutboxSql statements = new OutboxSql(new Database(pool, "tidemark_outbox"), name, LEASE);
-        Floor floor = new Floor(statements);
+        ScanFloor floor = new ScanFloor(statements);
         try (Connection slow = pool.getConnection()) {
             slow.setAutoCommit(false);
             first.send(slow, topic.record("k", "late"));
@@ -282,11 +282,11 @@ class OutboxClustersTest extends DatabaseCase {
         }
 
         sql("INSERT INTO tidemark_outbox OVERRIDING SYSTEM VALUE TABLE backup");
-        new Census(statements, floor).take(idOf(client));
+        new OtherClusterCounts(statements, floor).take(idOf(client));
         assertEquals(0, floor.id());
     }
 
-    private static long raise(Floor floor) {
+    private static long raise(ScanFloor floor) {
         try {
             floor.raise(idOf(client));
             return floor.id();

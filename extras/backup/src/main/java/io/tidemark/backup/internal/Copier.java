@@ -39,14 +39,14 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
     static final long READABLE_END = Long.MAX_VALUE;
 
     /** A copy, and the offset that it is to reach. */
-    record Task(PartitionBackup partition, Copy copy, long toOffset) {}
+    record Task(PartitionBackup partition, PartitionCopy copy, long toOffset) {}
 
     private final BatchReader reader;
     private final Journal journal;
     private final long lastPoint;
     private final CopyProgress progress;
     private final Map<TopicPartition, Task> open = new HashMap<>();
-    private final Map<Copy, CompletableFuture<Long>> stopped = new HashMap<>();
+    private final Map<PartitionCopy, CompletableFuture<Long>> stopped = new HashMap<>();
     private final Set<PartitionBackup> overtaken = new HashSet<>();
     private final MutableDirectBuffer buffer = Buffers.expandable(BUFFER_BYTES);
     private boolean hasSeenTransactions;
@@ -166,7 +166,7 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
     }
 
     private void store(Task current) throws InterruptedException {
-        final Copy copy = current.copy;
+        final PartitionCopy copy = current.copy;
         final long fromOffset = copy.endOffset();
         if (toOffset > fromOffset) {
             final RecordKey.Chunk chunk = new RecordKey.Chunk(

@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Takes one {@link Cut}, and updates the point's topics. The order of its requests is the rule:
+ * Takes one {@link ClusterCut}, and updates the point's topics. The order of its requests is the rule:
  *
  * <ol>
  *   <li>The log starts. Whatever let an application delete records, such as a snapshot, is then below the cut.
@@ -46,7 +46,7 @@ final class Cuts {
     private final Point point;
     private final WriterSettings settings;
     private final Rights rights;
-    private final Supplier<Copy> newCopy;
+    private final Supplier<PartitionCopy> newCopy;
     private final Map<TopicPartition, PartitionBackup> partitions = new HashMap<>();
     private final Map<PartitionBackup, OffsetsCall.Offsets> bounds = new HashMap<>();
     private final Set<TopicPartition> belowMinIsr = new HashSet<>();
@@ -54,7 +54,7 @@ final class Cuts {
     private final Set<String> deniedGroups = new TreeSet<>();
     private Map<TopicBackup, String> hidden = Map.of();
 
-    Cuts(Admin admin, Leaders leaders, Point point, WriterSettings settings, Rights rights, Supplier<Copy> newCopy) {
+    Cuts(Admin admin, Leaders leaders, Point point, WriterSettings settings, Rights rights, Supplier<PartitionCopy> newCopy) {
         this.admin = admin;
         this.leaders = leaders;
         this.point = point;
@@ -64,7 +64,7 @@ final class Cuts {
     }
 
     /** Marks each partition that is not in the cut as behind. Call it once. */
-    Cut take() throws InterruptedException {
+    ClusterCut take() throws InterruptedException {
         final long timeMs = settings.nowMs();
         point.partitions().forEach(PartitionBackup::onNewCut);
         followTopics();
@@ -83,10 +83,10 @@ final class Cuts {
         hidden.forEach((topic, reason) -> topic.partitions().forEach(partition -> partition.markBehind(reason)));
         final Map<TopicPartition, Long> offsets = leaders.ends(
                 bounds.keySet().stream().map(PartitionBackup::name).toList(), belowMinIsr, this::onFailure);
-        final Map<PartitionBackup, Cut.End> ends = new HashMap<>();
+        final Map<PartitionBackup, ClusterCut.End> ends = new HashMap<>();
         bounds.forEach((partition, before) -> {
             final Long offset = offsets.get(partition.name());
-            final Cut.End end = new Cut.End(before, offset == null ? before.end() : offset, offset != null);
+            final ClusterCut.End end = new ClusterCut.End(before, offset == null ? before.end() : offset, offset != null);
             if (belowMinIsr.contains(partition.name())
                     && !partition.copy().isBroken()
                     && end.lacksRecordsOf(partition.copy())) {
@@ -97,7 +97,7 @@ final class Cuts {
                 ends.put(partition, end);
             }
         });
-        return new Cut(timeMs, ends, belowMinIsr, commits, groupsProblem, unlisted);
+        return new ClusterCut(timeMs, ends, belowMinIsr, commits, groupsProblem, unlisted);
     }
 
     /** Describes the topics, and reads the bounds of the partitions that this cut has not seen yet. */

@@ -44,11 +44,11 @@ final class HistoryCheck implements BatchReader.Handler {
     }
 
     /** Stops the copies that their logs do not continue, and returns whether there is one. */
-    boolean run(Cut cut) throws InterruptedException {
+    boolean run(ClusterCut cut) throws InterruptedException {
         final List<PartitionBackup> due = new ArrayList<>();
         final Map<TopicPartition, BatchReader.Position> positions = new HashMap<>();
         cut.ends().forEach((partition, end) -> {
-            final Copy copy = partition.copy();
+            final PartitionCopy copy = partition.copy();
             final LastBatch last = copy.lastBatch();
             final long start = Math.max(copy.startOffset(), end.before().start());
             if (copy.isBroken() || copy.isCheckedAt(lostConnections) || end.offset() < copy.endOffset()) {

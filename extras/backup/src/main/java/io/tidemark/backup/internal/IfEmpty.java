@@ -28,7 +28,7 @@ final class IfEmpty {
         final List<TopicDescription> topics = client.admin().describeTopics().stream()
                 .filter(topic -> !marks.containsKey(topic.name()))
                 .toList();
-        try (Targets targets = new Targets(client)) {
+        try (RestoreTargets targets = new RestoreTargets(client)) {
             if (targets.haveHadRecords(topics)) {
                 return true;
             }

@@ -63,7 +63,7 @@ final class Loader implements AutoCloseable {
         }
     }
 
-    private final Targets cluster;
+    private final RestoreTargets cluster;
     private final Map<PartitionBackup, Target> targets = new LinkedHashMap<>();
     /** Oldest request first. */
     private final Set<Target> sending = new LinkedHashSet<>();
@@ -74,7 +74,7 @@ final class Loader implements AutoCloseable {
     private long inFlightBytes;
     private long records;
 
-    Loader(Targets cluster) {
+    Loader(RestoreTargets cluster) {
         this.cluster = cluster;
     }
 
@@ -197,7 +197,7 @@ final class Loader implements AutoCloseable {
         }
         final PreparedAppendCall.Outcome outcome = cluster.await(append.outcome);
         if (outcome.endOffset() != append.nextOffset) {
-            throw Targets.foreignWrite(target.name, outcome.endOffset());
+            throw RestoreTargets.foreignWrite(target.name, outcome.endOffset());
         }
         if (!outcome.isAppended()) {
             // An earlier attempt may have been stored before its leader failed.

@@ -28,8 +28,8 @@ final class PartitionBackup {
     /** By producer id: the first offset of the transactions that continue after the cut. */
     private final Map<Long, Long> omitted = new TreeMap<>();
 
-    private Copy copy;
-    private @Nullable Copy next;
+    private PartitionCopy copy;
+    private @Nullable PartitionCopy next;
     private long completeMs;
     // The times of the last cuts that this writer has reached, and had reached before this pass. Not stored.
     private long reachedMs;
@@ -39,7 +39,7 @@ final class PartitionBackup {
 
     private String reasonBehind = "";
 
-    PartitionBackup(TopicPartition name, UUID topicId, Copy copy, long completeMs) {
+    PartitionBackup(TopicPartition name, UUID topicId, PartitionCopy copy, long completeMs) {
         this.name = name;
         this.topicId = topicId;
         this.copy = copy;
@@ -55,13 +55,13 @@ final class PartitionBackup {
     }
 
     /** Returns the copy that a restore uses. */
-    Copy copy() {
+    PartitionCopy copy() {
         return copy;
     }
 
     /** Returns the copy that replaces it after catching up, if there is one. */
     @Nullable
-    Copy next() {
+    PartitionCopy next() {
         return next;
     }
 
@@ -97,7 +97,7 @@ final class PartitionBackup {
     }
 
     /** Ends a copy that the partition no longer continues. It stays in the points until a new one has caught up. */
-    void markBroken(Copy broken, String reason) {
+    void markBroken(PartitionCopy broken, String reason) {
         broken.markBroken();
         if (broken.equals(copy)) {
             reasonBehind = "it is being copied again, because " + reason;
@@ -129,18 +129,18 @@ final class PartitionBackup {
         reachedMs = cutMs;
     }
 
-    void renew(Copy replacement) {
+    void renew(PartitionCopy replacement) {
         next = replacement;
     }
 
-    void onRenewed(Copy replacement) {
+    void onRenewed(PartitionCopy replacement) {
         copy = replacement;
         next = null;
         gaps.removeIf(gap -> gap.toOffset() <= copy.startOffset());
     }
 
     /** Follows the log start, and notes the records that it has passed since the backup began. */
-    void raiseStart(Copy of, long offset) {
+    void raiseStart(PartitionCopy of, long offset) {
         if (of.equals(copy) && (completeMs > 0 || wasComplete) && of.endOffset() < offset) {
             addGap(of.endOffset(), offset, Gap.Cause.DELETED_BEFORE_COPY);
         }
@@ -202,9 +202,9 @@ final class PartitionBackup {
     }
 
     static PartitionBackup read(DataInput in, TopicPartition name, UUID topicId) throws IOException {
-        final PartitionBackup partition = new PartitionBackup(name, topicId, Copy.read(in), in.readLong());
+        final PartitionBackup partition = new PartitionBackup(name, topicId, PartitionCopy.read(in), in.readLong());
         partition.reasonBehind = in.readUTF();
-        partition.next = in.readBoolean() ? Copy.read(in) : null;
+        partition.next = in.readBoolean() ? PartitionCopy.read(in) : null;
         for (int left = in.readInt(); left > 0; left--) {
             partition.gaps.add(new Gap(name, in.readLong(), in.readLong(), Gap.Cause.valueOf(in.readUTF())));
         }

@@ -224,7 +224,7 @@ final class Point {
      *
      * @param hidden the topics that stay although they are not listed
      */
-    List<String> follow(List<TopicDescription> current, Collection<TopicBackup> hidden, Supplier<Copy> newCopy) {
+    List<String> follow(List<TopicDescription> current, Collection<TopicBackup> hidden, Supplier<PartitionCopy> newCopy) {
         final Map<UUID, TopicBackup> gone = new HashMap<>(topics);
         hidden.forEach(topic -> gone.remove(topic.id()));
         for (TopicDescription description : current) {

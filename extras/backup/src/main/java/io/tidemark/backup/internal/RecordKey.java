@@ -19,7 +19,7 @@ record RecordKey(long lastPoint, @Nullable Chunk chunk) {
     /**
      * Says which offsets of a partition a chunk covers. The chunk has their committed batches, and may be empty.
      *
-     * @param copyId see {@link Copy#id}
+     * @param copyId see {@link PartitionCopy#id}
      * @param toOffset exclusive
      */
     record Chunk(UUID topicId, int partition, long copyId, long fromOffset, long toOffset) {}

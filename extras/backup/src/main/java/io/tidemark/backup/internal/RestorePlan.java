@@ -120,7 +120,7 @@ public final class RestorePlan {
         final int brokers = client.admin().describeCluster().brokers().size();
         final List<String> growing = new ArrayList<>();
         final List<String> used = new ArrayList<>();
-        try (Targets targets = new Targets(client)) {
+        try (RestoreTargets targets = new RestoreTargets(client)) {
             for (Selection.Pick pick : picks()) {
                 final TopicDescription topic = existing.get(pick.target());
                 if (topic == null) {
@@ -132,7 +132,7 @@ public final class RestorePlan {
                     requireUnmarked(pick.target(), allMarks);
                     used.add(pick.target());
                 } else {
-                    Targets.requireFits(topic, pick.topic());
+                    RestoreTargets.requireFits(topic, pick.topic());
                 }
             }
         }

@@ -41,7 +41,7 @@ public final class RestoreRun implements ChunkScan.Sink {
     private final Admin admin;
     private final RestorePlan plan;
     private final RemoteLog.Progress progress;
-    private final Targets targets;
+    private final RestoreTargets targets;
     private final Loader loader;
     private final long totalBytes;
     private long doneBytes;
@@ -51,7 +51,7 @@ public final class RestoreRun implements ChunkScan.Sink {
         this.admin = client.admin();
         this.plan = plan;
         this.progress = progress;
-        this.targets = new Targets(client);
+        this.targets = new RestoreTargets(client);
         this.loader = new Loader(targets);
         this.totalBytes = plan.picks().stream()
                 .mapToLong(pick -> pick.topic().sizeBytes())
@@ -129,14 +129,14 @@ public final class RestoreRun implements ChunkScan.Sink {
         final TopicDescription existing = admin.describeTopic(pick.target());
         Map<TopicPartition, Long> ends = Map.of();
         if (!isCreated) {
-            Targets.requireFits(existing, topic);
+            RestoreTargets.requireFits(existing, topic);
             // The plan may be old, and a topic that is in use must keep its settings.
             ends = targets.ends(existing);
             for (Map.Entry<TopicPartition, Long> end : ends.entrySet()) {
-                final Copy copy =
+                final PartitionCopy copy =
                         topic.partitions().get(end.getKey().partition()).copy();
                 if (end.getValue() > (isMarked ? copy.endOffset() : 0)) {
-                    throw Targets.foreignWrite(end.getKey(), end.getValue());
+                    throw RestoreTargets.foreignWrite(end.getKey(), end.getValue());
                 }
                 if (end.getValue() > 0) {
                     targets.requireRestored(end.getKey(), existing.topicId(), end.getValue());

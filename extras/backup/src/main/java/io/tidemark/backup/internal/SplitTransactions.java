@@ -70,7 +70,7 @@ final class SplitTransactions implements BatchReader.Handler {
     }
 
     /** Searches the partitions that are not behind, and marks those as behind that it cannot read in time. */
-    static void omit(Client client, Leaders leaders, Point point, Cut cut, WriterSettings settings, long deadlineNs)
+    static void omit(Client client, Leaders leaders, Point point, ClusterCut cut, WriterSettings settings, long deadlineNs)
             throws InterruptedException {
         try (BatchReader reader = Leaders.openReader(client, IsolationLevel.READ_UNCOMMITTED)) {
             final SplitTransactions search = new SplitTransactions(reader);
@@ -87,7 +87,7 @@ final class SplitTransactions implements BatchReader.Handler {
         }
     }
 
-    private void add(PartitionBackup partition, Cut.End end) {
+    private void add(PartitionBackup partition, ClusterCut.End end) {
         if (!partition.isBehind()) {
             final long from = Math.min(end.before().end(), end.offset());
             windows.put(partition.name(), new Window(partition, partition.topicId(), from, end.offset()));

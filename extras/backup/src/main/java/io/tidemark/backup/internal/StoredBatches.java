@@ -14,7 +14,7 @@ final class StoredBatches implements JournalReader.Handler {
     private static final int RECORDS_AT_ONCE = 64;
 
     private final Point point;
-    private final Set<Copy> wanted = new HashSet<>();
+    private final Set<PartitionCopy> wanted = new HashSet<>();
     private long bytes;
 
     private StoredBatches(Point point) {

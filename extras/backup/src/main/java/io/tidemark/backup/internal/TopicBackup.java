@@ -67,7 +67,7 @@ final class TopicBackup {
         return partitions;
     }
 
-    void addPartition(Copy copy, long completeMs) {
+    void addPartition(PartitionCopy copy, long completeMs) {
         partitions.add(new PartitionBackup(new TopicPartition(name, partitions.size()), id, copy, completeMs));
     }
 

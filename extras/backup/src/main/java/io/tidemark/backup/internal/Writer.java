@@ -26,7 +26,7 @@ public final class Writer implements AutoCloseable {
     private final WriterSettings settings;
     private final Journal journal;
     private final Point point;
-    private final Rounds rounds;
+    private final BackupRounds rounds;
     private final Registration registration;
     private long expiredMs;
 
@@ -37,7 +37,7 @@ public final class Writer implements AutoCloseable {
         this.settings = settings;
         this.journal = journal;
         this.point = point;
-        this.rounds = new Rounds(client, journal, point, settings);
+        this.rounds = new BackupRounds(client, journal, point, settings);
         this.registration = new Registration(store, clusterId, settings::nowMs);
     }
 

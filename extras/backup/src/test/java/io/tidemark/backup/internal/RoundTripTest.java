@@ -154,9 +154,9 @@ class RoundTripTest extends OneBroker {
     void shouldRestoreOffsetsBeyondTheRangeOfOneBatch() throws InterruptedException {
         final TopicDescription topic = cluster.admin().describeTopic("orders");
         final PartitionBackup source =
-                new PartitionBackup(new TopicPartition("orders", 0), new UUID(0, 0), new Copy(0, 0), 0);
+                new PartitionBackup(new TopicPartition("orders", 0), new UUID(0, 0), new PartitionCopy(0, 0), 0);
         source.copy().raiseStart(5_000_000_000L);
-        try (Targets targets = new Targets(cluster.client());
+        try (RestoreTargets targets = new RestoreTargets(cluster.client());
                 Loader loader = new Loader(targets)) {
             loader.add(source, source.name(), topic.topicId(), 0);
             loader.finish();

@@ -165,7 +165,7 @@ class TwoHistoriesTest extends OneBroker {
         returnToCopy();
         send("kept", 5);
 
-        try (LoggedWarnings warnings = new LoggedWarnings(Rounds.class)) {
+        try (LoggedWarnings warnings = new LoggedWarnings(BackupRounds.class)) {
             final BackupDescription mended = store.backup().runOnce(client);
 
             assertEquals(List.of(), mended.behind());
@@ -183,7 +183,7 @@ class TwoHistoriesTest extends OneBroker {
         try (BackupStore objects = BackupStore.open(store.location);
                 JournalReader reader = new JournalReader(objects, clusterId)) {
             final Point point = reader.last(false);
-            final Copy copy = point.partitions().get(0).copy();
+            final PartitionCopy copy = point.partitions().get(0).copy();
             final LastBatch stored = copy.lastBatch();
             copy.lastBatch(null);
 

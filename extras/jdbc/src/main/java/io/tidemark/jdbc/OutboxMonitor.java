@@ -9,26 +9,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews the {@link Writer}'s lease, raises the {@link Floor} and takes the {@link Census}. It has its own thread,
- * because the relay's can wait for a broker, and must not wait for a count. Owned by that thread, except for
- * {@link #stop}.
+ * Renews the {@link WriterIdentity}'s lease, raises the {@link ScanFloor} and takes the {@link OtherClusterCounts}. It
+ * has its own thread, because the relay's can wait for a broker, and must not wait for a count. Owned by that thread,
+ * except for {@link #stop}.
  */
-final class Monitor {
+final class OutboxMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
 
     /** A count of a large table is followed by a pause that is so many times as long. */
     private static final int PAUSE_FACTOR = 20;
 
-    private final Writer writer;
-    private final Floor floor;
-    private final Census census;
+    private final WriterIdentity writer;
+    private final ScanFloor floor;
+    private final OtherClusterCounts census;
     private final BooleanSupplier hasRows;
     private final long intervalNs;
     private volatile boolean isStopped;
     private long censusDueNs = System.nanoTime();
     private boolean hasFailed;
 
-    Monitor(Writer writer, Floor floor, Census census, BooleanSupplier hasRows, Duration lease) {
+    OutboxMonitor(WriterIdentity writer, ScanFloor floor, OtherClusterCounts census, BooleanSupplier hasRows, Duration lease) {
         this.writer = writer;
         this.floor = floor;
         this.census = census;

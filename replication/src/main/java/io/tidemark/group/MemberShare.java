@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /** A member's progress in an incremental group. Its partitions are in {@link Ownership}. */
-final class Share {
+final class MemberShare {
     /** Changes when a static member restarts. */
     Member member;
     /** The protocol with which a classic member has joined. Empty for a member of the consumer protocol. */
@@ -44,7 +44,7 @@ final class Share {
         DUE
     }
 
-    Share(Member member, String classicProtocol) {
+    MemberShare(Member member, String classicProtocol) {
         this.member = member;
         this.classicProtocol = classicProtocol;
     }

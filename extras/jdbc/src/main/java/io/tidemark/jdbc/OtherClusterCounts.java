@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Counts the rows that wait for other clusters. Owned by the monitor's thread, except for {@link #others}. */
-final class Census {
+final class OtherClusterCounts {
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);
     private static final int PAGE_ROWS = 20_000;
     private static final int CLUSTERS_MAX = 100;
@@ -49,13 +49,13 @@ final class Census {
     }
 
     private final OutboxSql sql;
-    private final Floor floor;
+    private final ScanFloor floor;
     private volatile List<OtherCluster> others = List.of();
     private boolean mayHaveOthers = true;
     private Set<String> warned = Set.of();
     private long warnedNs;
 
-    Census(OutboxSql sql, Floor floor) {
+    OtherClusterCounts(OutboxSql sql, ScanFloor floor) {
         this.sql = sql;
         this.floor = floor;
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param groupsProblem why they could not be read, or empty
  * @param unlisted the partitions that the cluster's description of their topic lacks
  */
-record Cut(
+record ClusterCut(
         long timeMs,
         Map<PartitionBackup, End> ends,
         Set<TopicPartition> belowMinIsr,
@@ -34,7 +34,7 @@ record Cut(
      */
     record End(OffsetsCall.Offsets before, long offset, boolean isConfirmed) {
         /** Returns whether the leader's log ends before the copy does, or has other records at the copy's end. */
-        boolean lacksRecordsOf(Copy copy) {
+        boolean lacksRecordsOf(PartitionCopy copy) {
             final OffsetAndTimestamp epochEnd = before.found();
             final boolean hasDiverged =
                     epochEnd != null && epochEnd.offset() < copy.endOffset() && before.start() < copy.endOffset();

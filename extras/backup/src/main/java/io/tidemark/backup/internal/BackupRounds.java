@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Brings the state of a point up to date with the cluster, and replaces the copies that are old or broken. */
-final class Rounds {
-    private static final Logger LOG = LoggerFactory.getLogger(Rounds.class);
+final class BackupRounds {
+    private static final Logger LOG = LoggerFactory.getLogger(BackupRounds.class);
     private static final int PASSES_MAX = 3;
     private static final long PASS_NS_MIN = TimeUnit.SECONDS.toNanos(2);
     private static final long SEARCH_NS_MIN = TimeUnit.SECONDS.toNanos(10);
@@ -33,18 +33,18 @@ final class Rounds {
     private final CopyProgress progress;
     private final Rights rights;
     /** The new copies that have reached the old one's end once, in a read that was overtaken. */
-    private final Set<Copy> caughtUp = Collections.newSetFromMap(new WeakHashMap<>());
+    private final Set<PartitionCopy> caughtUp = Collections.newSetFromMap(new WeakHashMap<>());
     /** The last cut. */
-    private @Nullable Cut cut;
+    private @Nullable ClusterCut cut;
     /** The oldest cut that a partition has not reached. A long transaction or a backlog keeps it from each new one. */
-    private @Nullable Cut pending;
+    private @Nullable ClusterCut pending;
 
     private BooleanSupplier mustEnd = () -> false;
     private boolean hasSeenTransactions;
     /** Whether the next point omits unlisted partitions. That needs a reason, because a fault can hide one too. */
     private boolean dropsUnlisted;
 
-    Rounds(Client client, Journal journal, Point point, WriterSettings settings) {
+    BackupRounds(Client client, Journal journal, Point point, WriterSettings settings) {
         this.client = client;
         this.journal = journal;
         this.point = point;
@@ -57,8 +57,8 @@ final class Rounds {
         mustEnd = condition;
     }
 
-    private Copy newCopy() {
-        return new Copy(journal.endOffset(), settings.nowMs());
+    private PartitionCopy newCopy() {
+        return new PartitionCopy(journal.endOffset(), settings.nowMs());
     }
 
     /** Copies up to a new cut, or until about a {@link System#nanoTime}. The point may then be appended. */
@@ -71,7 +71,7 @@ final class Rounds {
                 .filter(partition -> !partition.copy().isBroken())
                 .toList();
         try (Leaders leaders = new Leaders(client)) {
-            Cut last;
+            ClusterCut last;
             int passes = 0;
             do {
                 last = new Cuts(client.admin(), leaders, point, settings, rights, this::newCopy).take();
@@ -89,7 +89,7 @@ final class Rounds {
         }
     }
 
-    private void settleUnlisted(Cut last) {
+    private void settleUnlisted(ClusterCut last) {
         for (TopicPartition name : last.unlisted()) {
             final TopicBackup topic = point.topic(name.topic());
             if (topic == null || name.partition() >= topic.partitions().size()) {
@@ -129,7 +129,7 @@ final class Rounds {
     }
 
     /** Returns whether another pass should follow. */
-    private boolean pass(Cut to, Leaders leaders, long deadlineNs, boolean isLast) throws InterruptedException {
+    private boolean pass(ClusterCut to, Leaders leaders, long deadlineNs, boolean isLast) throws InterruptedException {
         final long lostConnections = leaders.lostConnections();
         dropsUnlisted |= new HistoryCheck(client, lostConnections).run(to);
         final List<Copier.Task> tasks = new ArrayList<>();
@@ -167,7 +167,7 @@ final class Rounds {
     }
 
     /** Records which cuts the copies have reached. Returns whether all that can be read have reached this one. */
-    private boolean settle(Cut reached, Set<PartitionBackup> overtaken) {
+    private boolean settle(ClusterCut reached, Set<PartitionBackup> overtaken) {
         final List<PartitionBackup> waiting = new ArrayList<>();
         reached.ends().forEach((partition, end) -> {
             if (!partition.isBehind() && partition.copy().endOffset() < end.offset()) {
@@ -196,9 +196,9 @@ final class Rounds {
     }
 
     /** Takes a cut's offsets of groups unless a waiting partition is below it, and returns whether none is. */
-    private boolean apply(Cut candidate, List<PartitionBackup> waiting, Set<PartitionBackup> overtaken) {
-        for (Map.Entry<PartitionBackup, Cut.End> entry : candidate.ends().entrySet()) {
-            final Copy copy = entry.getKey().copy();
+    private boolean apply(ClusterCut candidate, List<PartitionBackup> waiting, Set<PartitionBackup> overtaken) {
+        for (Map.Entry<PartitionBackup, ClusterCut.End> entry : candidate.ends().entrySet()) {
+            final PartitionCopy copy = entry.getKey().copy();
             if (entry.getValue().isConfirmed()
                     && !copy.isBroken()
                     && copy.endOffset() >= entry.getValue().offset()) {
@@ -206,7 +206,7 @@ final class Rounds {
             }
         }
         for (PartitionBackup partition : waiting) {
-            final Cut.End end = candidate.ends().get(partition);
+            final ClusterCut.End end = candidate.ends().get(partition);
             if (end != null && partition.copy().endOffset() < end.offset()) {
                 return false;
             }
@@ -228,11 +228,11 @@ final class Rounds {
         // By the wall clock, a monthly job would make a copy at each run, and hold six until they have expired.
         final long oldMs = point.clock().trustedMs() - Math.max(RENEWAL_MS_MIN, point.keepMs());
         for (PartitionBackup partition : point.partitions()) {
-            final Copy next = partition.next();
-            final Copy newest = next == null ? partition.copy() : next;
+            final PartitionCopy next = partition.next();
+            final PartitionCopy newest = next == null ? partition.copy() : next;
             if (newest.isBroken() || newest.id() < belowOffset || (next == null && newest.beganMs() < oldMs)) {
-                final Copy old = partition.copy();
-                final Copy fresh = newCopy();
+                final PartitionCopy old = partition.copy();
+                final PartitionCopy fresh = newCopy();
                 partition.renew(fresh);
                 // Without a read, so that a partition that could never be read does not hold expiry back.
                 if (old.startOffset() == old.endOffset() && !old.isBroken()) {
@@ -246,11 +246,11 @@ final class Rounds {
     /** Extends the new copies until about a {@link System#nanoTime}. Returns whether any has made progress. */
     boolean renew(long deadlineNs) throws InterruptedException {
         final List<Copier.Task> tasks = new ArrayList<>();
-        (cut == null ? Map.<PartitionBackup, Cut.End>of() : cut.ends()).forEach((partition, end) -> {
-            final Copy next = partition.next();
+        (cut == null ? Map.<PartitionBackup, ClusterCut.End>of() : cut.ends()).forEach((partition, end) -> {
+            final PartitionCopy next = partition.next();
             if (next != null) {
                 next.raiseStart(end.before().start());
-                final Copy old = partition.copy();
+                final PartitionCopy old = partition.copy();
                 tasks.add(new Copier.Task(
                         partition, next, old.isBroken() ? end.before().stableEnd() : old.endOffset()));
             }

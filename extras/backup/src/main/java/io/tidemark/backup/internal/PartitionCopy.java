@@ -7,7 +7,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** One series of chunks in the journal, which cover a partition's offsets from its start to its end. */
-final class Copy {
+final class PartitionCopy {
     private final long id;
     private long beganMs;
     private long startOffset;
@@ -20,7 +20,7 @@ final class Copy {
     /** The client's count of lost connections when the log was last known to continue this copy. Not stored. */
     private long checkedAt = -1;
 
-    Copy(long id, long beganMs) {
+    PartitionCopy(long id, long beganMs) {
         this.id = id;
         this.beganMs = beganMs;
     }
@@ -93,7 +93,7 @@ final class Copy {
     }
 
     /** Continues a copy without records as a new one, which needs nothing older from the journal. */
-    void continueIn(Copy fresh) {
+    void continueIn(PartitionCopy fresh) {
         fresh.startOffset = startOffset;
         fresh.endOffset = endOffset;
     }
@@ -134,8 +134,8 @@ final class Copy {
         out.writeBoolean(isBroken);
     }
 
-    static Copy read(DataInput in) throws IOException {
-        final Copy copy = new Copy(in.readLong(), in.readLong());
+    static PartitionCopy read(DataInput in) throws IOException {
+        final PartitionCopy copy = new PartitionCopy(in.readLong(), in.readLong());
         copy.startOffset = in.readLong();
         copy.endOffset = in.readLong();
         copy.leaderEpoch = in.readInt();

@@ -8,7 +8,7 @@ import java.util.UUID;
  * is a token. If a row has got the token, the database must learn that this instance is running, and later its
  * cluster. Thread-safe: sends read the tag without a lock, and the lock keeps the writes to the database in order.
  */
-final class Writer {
+final class WriterIdentity {
     private final GroupTable groups;
     private final String token = Destination.TOKEN_PREFIX + UUID.randomUUID();
     private volatile String clusterId = "";
@@ -16,7 +16,7 @@ final class Writer {
     private volatile boolean isTokenUsed;
     private boolean isStored;
 
-    Writer(GroupTable groups) {
+    WriterIdentity(GroupTable groups) {
         this.groups = groups;
     }
 

@@ -10,7 +10,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Inserts rows in the application's transactions. Thread-safe. */
-final class Sender {
+final class RowInserter {
     /** No topic accepts more, and the relay must hold a row in its heap. */
     private static final int RECORD_BYTES_MAX = 15 << 20;
 
@@ -21,10 +21,10 @@ final class Sender {
             RETURNING %s, %s""".formatted(Database.DURABLE, RelayDatabase.SERVER, RelayDatabase.ADDRESS);
 
     private final RelayDatabase relayDatabase;
-    private final Writer writer;
+    private final WriterIdentity writer;
     private final String insert;
 
-    Sender(OutboxSql sql, RelayDatabase relayDatabase, Writer writer) {
+    RowInserter(OutboxSql sql, RelayDatabase relayDatabase, WriterIdentity writer) {
         this.relayDatabase = relayDatabase;
         this.writer = writer;
         insert = sql.expand(INSERT);

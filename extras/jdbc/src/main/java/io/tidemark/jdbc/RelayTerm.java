@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Publishes rows under one generation of the group. After an exception it must not be used again, because only a new
  * term learns whether the last batch was committed. Owned by the relay's thread.
  */
-final class Term implements AutoCloseable {
+final class RelayTerm implements AutoCloseable {
     private final Relay.Setup setup;
     private final Client client;
     /** Taken before the receipt and any row were read, so the group rejects rows that a successor may have read. */
@@ -34,7 +34,7 @@ final class Term implements AutoCloseable {
     private long position;
     private long committedPosition;
 
-    Term(Relay.Setup setup, Client client, Consumer consumer) throws SQLException {
+    RelayTerm(Relay.Setup setup, Client client, Consumer consumer) throws SQLException {
         this.setup = setup;
         this.client = client;
         unconnected = new UnconnectedWriters(setup.takeover());

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * An id up to which all rows wait for other clusters, so that the relay's queries need not step over them. Owned by
  * the monitor's thread, except for {@link #id}.
  */
-final class Floor {
+final class ScanFloor {
     /**
      * A common table with this instance's cluster and its floor, from {@link #id} and the cluster's id. A floor ends at
      * once when its row is moved or deleted.
@@ -51,7 +51,7 @@ final class Floor {
     private volatile long id;
     private @Nullable Mark mark;
 
-    Floor(OutboxSql sql) {
+    ScanFloor(OutboxSql sql) {
         this.sql = sql;
     }
 

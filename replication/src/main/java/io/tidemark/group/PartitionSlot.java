@@ -5,14 +5,14 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** A partition in an incremental group. */
-final class Slot {
+final class PartitionSlot {
     final TopicPartition name;
     /** The member that has the partition, or is giving it up. */
     @Nullable
-    Share owner;
+    MemberShare owner;
     /** The member that should have it. Not stored. */
     @Nullable
-    Share target;
+    MemberShare target;
     /** The owner's first epoch with the partition. */
     int epoch;
     /** Whether the owner's assignment no longer has the partition. */
@@ -24,11 +24,11 @@ final class Slot {
     /** Whether the topic was deleted and created again. Only a revocation makes the owner discard its position. */
     private boolean isReplaced;
 
-    Slot(TopicPartition name) {
+    PartitionSlot(TopicPartition name) {
         this.name = name;
     }
 
-    void grant(Share share) {
+    void grant(MemberShare share) {
         owner = share;
         epoch = share.member.epoch;
     }
@@ -51,7 +51,7 @@ final class Slot {
 
     /** Returns the member in whose assignment the partition is. */
     @Nullable
-    Share assignee() {
+    MemberShare assignee() {
         return isRevoked ? null : owner;
     }
 

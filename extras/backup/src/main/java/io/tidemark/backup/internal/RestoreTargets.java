@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and appends to the partitions that a restore fills. */
-final class Targets implements AutoCloseable {
+final class RestoreTargets implements AutoCloseable {
     /** Covers a failover, like a producer's delivery timeout. */
     private static final long TIMEOUT_NS = TimeUnit.MINUTES.toNanos(2);
 
@@ -29,7 +29,7 @@ final class Targets implements AutoCloseable {
     private final BatchReader reader;
     private final ClientAgent.Context context;
 
-    Targets(Client client) {
+    RestoreTargets(Client client) {
         this.client = client;
         this.reader = Leaders.openReader(client, IsolationLevel.READ_UNCOMMITTED);
         this.context = reader.context();
