@@ -278,8 +278,8 @@ final class JournalReader implements AutoCloseable {
     }
 
     BackupDescription describe(Point last) {
-        return last.describe(
-                clusterId, location, summary.sizeBytes(), Journal.firstPointMs(summary.positions(), last.timeMs()));
+        return PointDescription.of(
+                last, clusterId, location, summary.sizeBytes(), Journal.firstPointMs(summary.positions(), last.timeMs()));
     }
 
     @Override

@@ -282,49 +282,6 @@ final class Point {
         topics().forEach(TopicBackup::onInPoint);
     }
 
-    /** If the first run's clock was ahead, the times that a restore accepts begin with those of the next run. */
-    private long earliestMs(long firstPointMs) {
-        return firstPointMs <= WriterClock.SYSTEM.nowMs()
-                ? firstPointMs
-                : clock.jumps().stream()
-                        .filter(ClockRecord.Jump::isBackwards)
-                        .mapToLong(ClockRecord.Jump::afterMs)
-                        .reduce(Math.min(firstPointMs, timeMs), Math::min);
-    }
-
-    BackupDescription describe(String clusterId, String location, long sizeBytes, long firstPointMs) {
-        final boolean timesRise = clock.jumps().stream().noneMatch(ClockRecord.Jump::isBackwards);
-        final List<PartitionBackup> partitions = topics().stream()
-                .sorted(Comparator.comparing(TopicBackup::name))
-                .flatMap(topic -> topic.partitions().stream())
-                .toList();
-        final Stream<Behind> behind =
-                partitions.stream().filter(PartitionBackup::isBehind).map(PartitionBackup::behind);
-        return new BackupDescription(
-                clusterId,
-                location,
-                sizeBytes,
-                Duration.ofMillis(keepMs),
-                Instant.ofEpochMilli(earliestMs(firstPointMs)),
-                Instant.ofEpochMilli(timeMs),
-                instantOrNull(completeMs()),
-                topics().stream().map(TopicBackup::name).sorted().toList(),
-                topics().stream()
-                        .flatMap(topic -> topic.groupCommits().stream().map(TopicBackup.Commit::group))
-                        .distinct()
-                        .sorted()
-                        .toList(),
-                excluded,
-                deleted.stream()
-                        .filter(topic -> topic.timeMs() >= firstPointMs || !timesRise)
-                        .map(topic ->
-                                new BackupDescription.DeletedTopic(topic.name(), Instant.ofEpochMilli(topic.timeMs())))
-                        .toList(),
-                Stream.concat(behind, groupsBehind()).toList(),
-                partitions.stream().flatMap(each -> each.gaps().stream()).toList(),
-                damagedBelow > firstNeeded());
-    }
-
     byte[] encode() {
         final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(new BufferedOutputStream(new GZIPOutputStream(bytes)))) {
