@@ -75,15 +75,8 @@ public final class PreparedAppendCall extends Call<PreparedAppendCall.Outcome> {
 
     @Override
     protected void encode(MessageWriter writer, long correlationId) {
-        // The broker must time out first, because the client's timeout closes the connection.
-        final long waitMs = TimeUnit.NANOSECONDS.toMillis(context.requestTimeoutNs() / 4 * 3);
-        writer.conditionalProduceRequest()
-                .correlationId(correlationId)
-                .topicIdHigh(topicId.getMostSignificantBits())
-                .topicIdLow(topicId.getLeastSignificantBits())
-                .partition(name.partition())
-                .leaderEpoch(route.leaderEpoch())
-                .timeoutMs((int) Math.min(Integer.MAX_VALUE, waitMs))
+        final long waitNs = ConditionalRequests.brokerWaitNs(context);
+        ConditionalRequests.begin(writer, correlationId, topicId, name.partition(), route.leaderEpoch(), waitNs)
                 .expectedOffset(batch.baseOffset())
                 .requiredEpoch(-1);
     }

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.producer;
 
+import io.tidemark.client.internal.agent.ConditionalRequests;
 import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.DeliveryTimeoutException;
 import io.tidemark.client.NotEnoughReplicasException;
@@ -183,17 +184,10 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
     protected void encode(MessageWriter writer, long correlationId) {
         final UUID topicId = Objects.requireNonNull(route.topicId());
         sentTopicId = topicId;
-        // The broker must time out first, because the client's timeout closes the connection.
         final long waitNs = Math.min(
-                context.requestTimeoutNs() / 4 * 3,
+                ConditionalRequests.brokerWaitNs(context),
                 Deadlines.left(context.clock().nanoTime(), deadlineNs));
-        writer.conditionalProduceRequest()
-                .correlationId(correlationId)
-                .topicIdHigh(topicId.getMostSignificantBits())
-                .topicIdLow(topicId.getLeastSignificantBits())
-                .partition(batch.partition())
-                .leaderEpoch(route.leaderEpoch())
-                .timeoutMs((int) Math.min(Integer.MAX_VALUE, TimeUnit.NANOSECONDS.toMillis(waitNs)))
+        ConditionalRequests.begin(writer, correlationId, topicId, batch.partition(), route.leaderEpoch(), waitNs)
                 .expectedOffset(batch.condition().expectedOffset().orElse(-1))
                 .requiredEpoch(batch.condition().leaderEpoch().orElse(-1));
     }
