@@ -120,7 +120,8 @@ final class IncrementalRebalance {
     /** Handles a join of either protocol. The member takes over the partitions of its previous join or process. */
     void admit(
             @Nullable Member previous, Member member, String classicProtocol, Consumer<GroupReply> reply, long nowMs) {
-        MemberShare share = Objects.requireNonNullElseGet(shares.remove(previous), () -> new MemberShare(member, classicProtocol));
+        MemberShare share =
+                Objects.requireNonNullElseGet(shares.remove(previous), () -> new MemberShare(member, classicProtocol));
         share.isUnstored |= previous == null || member.joinBytes() > previous.joinBytes();
         // Kafka's classic consumer fails on an assignment without bytes.
         member.assign(ConsumerProtocol.decodeAssignment(share.member.assignment));

@@ -1,6 +1,5 @@
 package io.tidemark.conductor;
 
-import io.tidemark.controller.TopicRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +12,7 @@ import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.Placement;
 import io.tidemark.controller.TopicDefaults;
+import io.tidemark.controller.TopicRequests;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.EnsembleText;
 import io.tidemark.image.LogEnd;

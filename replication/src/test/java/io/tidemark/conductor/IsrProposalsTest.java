@@ -229,7 +229,10 @@ class IsrProposalsTest implements IsrProposals.Events {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
         cluster.put(MetadataKeys.brokerId(3), new String(MetadataJson.encode(leaving), StandardCharsets.UTF_8));
         view.brokers(Records.known(new KnownBroker(
                 leaving, cluster.entry(MetadataKeys.brokerId(3)).orElseThrow().version())));

@@ -137,7 +137,10 @@ class ClusterImageTest {
                         null,
                         0,
                         0,
-                        FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null));
+                        FileNames.CASE_SENSITIVE,
+                        /* knowsLostEntries= */ false,
+                        "",
+                        null));
         assertThrows(
                 IllegalArgumentException.class,
                 () -> new TopicState("t", new UUID(1, 2), 0, 1, 1, Durability.REPLICATED));

@@ -40,7 +40,24 @@ class DiskNamesTest {
 
     private void join(FileNames names) {
         BrokerRegistration second = new BrokerRegistration(
-                2, 1, 1, 1, "h", 1, 1, "", "s", BrokerRegistration.Status.RUNNING, Schema.VERSION, null, 0, 0, names, /* knowsLostEntries= */ false, "", null);
+                2,
+                1,
+                1,
+                1,
+                "h",
+                1,
+                1,
+                "",
+                "s",
+                BrokerRegistration.Status.RUNNING,
+                Schema.VERSION,
+                null,
+                0,
+                0,
+                names,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
         core.onBrokers(Fixtures.brokers(FIRST, MetadataJson.decodeBroker("2", MetadataJson.encode(second))));
     }
 

@@ -38,7 +38,10 @@ final class Fixtures {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
     }
 
     static BrokerRegistration inRack(int id, String rack) {
@@ -57,7 +60,10 @@ final class Fixtures {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
     }
 
     static BrokerRegistration leaving(BrokerRegistration broker) {
@@ -76,7 +82,10 @@ final class Fixtures {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
     }
 
     static Map<Integer, BrokerRegistration> brokers(BrokerRegistration... registrations) {

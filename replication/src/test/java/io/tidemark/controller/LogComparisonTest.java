@@ -185,7 +185,10 @@ final class LogComparisonTest {
                 null,
                 copiedAt,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
     }
 
     private LogComparison compare(PartitionState state, BrokerRegistration... registered) {

@@ -134,6 +134,9 @@ final class OfflineReasonTest {
                 null,
                 List.of("copy", "outdated").contains(condition) ? next : 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
     }
 }

@@ -47,7 +47,10 @@ class PartitionMemoryTest {
                 null,
                 0,
                 LIMIT,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
         core.start(ClusterImage.empty("c").toBuilder()
                 .brokers(Map.of(1, limited, 2, Fixtures.broker(2, 1, 1)))
                 .build());

@@ -214,7 +214,10 @@ class TopicAlterationTest {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
         core.onBrokers(Map.of(1, Fixtures.broker(1, 1, 1), 4, old));
         AlterTopic compact = set("cleanup.policy", "compact");
         TopicConfig config = new TopicConfig(compact.changes());
@@ -248,7 +251,10 @@ class TopicAlterationTest {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
         core.start(ClusterImage.empty("c").toBuilder()
                 .brokers(Map.of(4, old))
                 .topic(TOPIC)

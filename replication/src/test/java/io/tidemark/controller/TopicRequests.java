@@ -12,7 +12,14 @@ public final class TopicRequests {
     public static CreateTopic create(
             String name, int partitions, int replicationFactor, int minIsr, Durability durability) {
         return new CreateTopic(
-                name, partitions, replicationFactor, minIsr, durability, Placement.SPREAD, List.of(), TopicConfig.DEFAULT);
+                name,
+                partitions,
+                replicationFactor,
+                minIsr,
+                durability,
+                Placement.SPREAD,
+                List.of(),
+                TopicConfig.DEFAULT);
     }
 
     public static AlterTopic alter(String topic, Map<String, String> changes) {

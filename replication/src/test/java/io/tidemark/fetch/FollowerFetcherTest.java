@@ -28,7 +28,10 @@ class FollowerFetcherTest {
             null,
             0,
             0,
-            FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+            FileNames.CASE_SENSITIVE,
+            /* knowsLostEntries= */ false,
+            "",
+            null);
 
     @Test
     void shouldFindTheLaneIfAStateArrivesBeforeTheRegistrationOfARestartedLeader() {

@@ -85,7 +85,10 @@ class MetadataJsonTest {
                         null,
                         0,
                         0,
-                        FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null))));
+                        FileNames.CASE_SENSITIVE,
+                        /* knowsLostEntries= */ false,
+                        "",
+                        null))));
         assertEquals(
                 "{\"name\":\"t\",\"topicId\":\"00000000-0000-0001-0000-000000000002\",\"partitions\":3,"
                         + "\"replicationFactor\":2,\"minIsr\":1,\"durability\":\"FSYNCED\",\"revision\":0}",
@@ -235,7 +238,10 @@ class MetadataJsonTest {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
         TopicState topic = new TopicState(valid, new UUID(incarnation, port), port, port, port, Durability.REPLICATED);
         Replica controller = new Replica(port, incarnation);
 

@@ -1,7 +1,7 @@
 package io.tidemark.partition;
 
-import static io.tidemark.partition.ReplicaStorage.WRITABLE;
 import static io.tidemark.partition.HandoverPause.LINGER_NS;
+import static io.tidemark.partition.ReplicaStorage.WRITABLE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;

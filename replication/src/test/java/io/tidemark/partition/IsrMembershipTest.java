@@ -435,7 +435,8 @@ class IsrMembershipTest {
 
     private void fetch(Replica replica, long offset, long nowNs) {
         assertEquals(
-                FetchCheck.OK, leader.onFollowerFetch(replica.broker(), replica.incarnation(), EPOCH, offset, WRITABLE, nowNs));
+                FetchCheck.OK,
+                leader.onFollowerFetch(replica.broker(), replica.incarnation(), EPOCH, offset, WRITABLE, nowNs));
     }
 
     // RP-17: a burst above the record limit, fetched within a second, must not make the ISR flap.

@@ -1,9 +1,10 @@
 package io.tidemark.partition;
 
 import static io.tidemark.partition.ReplicaStorage.WRITABLE;
-import io.tidemark.fetch.ReplyFilter;
+
 import io.tidemark.conductor.IsrWrites;
 import io.tidemark.conductor.controller.ControllerWrites;
+import io.tidemark.fetch.ReplyFilter;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.FileNames;
 import io.tidemark.pipeline.state.PartitionRole;
@@ -239,7 +240,10 @@ final class ModelWorld {
                         null,
                         0,
                         0,
-                        FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null));
+                        FileNames.CASE_SENSITIVE,
+                        /* knowsLostEntries= */ false,
+                        "",
+                        null));
         nodes.forEach(other -> other.knowsBrokers = false);
     }
 

@@ -468,6 +468,7 @@ class PartitionLeaderTest {
 
     private void fetch(Replica replica, long offset, long nowNs) {
         assertEquals(
-                FetchCheck.OK, leader.onFollowerFetch(replica.broker(), replica.incarnation(), EPOCH, offset, WRITABLE, nowNs));
+                FetchCheck.OK,
+                leader.onFollowerFetch(replica.broker(), replica.incarnation(), EPOCH, offset, WRITABLE, nowNs));
     }
 }

@@ -77,7 +77,10 @@ final class LaneCluster implements AutoCloseable {
                         null,
                         0,
                         0,
-                        FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null));
+                        FileNames.CASE_SENSITIVE,
+                        /* knowsLostEntries= */ false,
+                        "",
+                        null));
             }
         }
         for (LaneNode node : nodes) {

@@ -1,9 +1,8 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.group.GroupFixtures;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
-import io.tidemark.group.GroupSettings;
+import io.tidemark.group.GroupFixtures;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;

@@ -182,7 +182,10 @@ class ParkedFetchRaceTest {
                     null,
                     0,
                     0,
-                    FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                    FileNames.CASE_SENSITIVE,
+                    /* knowsLostEntries= */ false,
+                    "",
+                    null);
         }
 
         private void begin(List<BrokerRegistration> brokers, PartitionState state) {

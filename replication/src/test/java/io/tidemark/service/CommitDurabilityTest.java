@@ -84,7 +84,10 @@ class CommitDurabilityTest {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
         ClusterImage.Builder image = ClusterImage.empty("c").toBuilder()
                 .brokers(Map.of(1, controller))
                 .controller(1, 1);

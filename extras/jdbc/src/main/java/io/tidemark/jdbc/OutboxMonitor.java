@@ -28,7 +28,12 @@ final class OutboxMonitor {
     private long censusDueNs = System.nanoTime();
     private boolean hasFailed;
 
-    OutboxMonitor(WriterIdentity writer, ScanFloor floor, OtherClusterCounts census, BooleanSupplier hasRows, Duration lease) {
+    OutboxMonitor(
+            WriterIdentity writer,
+            ScanFloor floor,
+            OtherClusterCounts census,
+            BooleanSupplier hasRows,
+            Duration lease) {
         this.writer = writer;
         this.floor = floor;
         this.census = census;

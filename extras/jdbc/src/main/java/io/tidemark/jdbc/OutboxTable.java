@@ -22,7 +22,8 @@ final class OutboxTable {
      * Steps through the index from topic to topic, so its cost does not depend on the backlog. An instance that does
      * not know its cluster sees all rows.
      */
-    private static final String HEADS = "WITH RECURSIVE " + ScanFloor.OWN + """
+    private static final String HEADS =
+            "WITH RECURSIVE " + ScanFloor.OWN + """
             , topics AS (
                 SELECT '' COLLATE "C" AS topic
                 UNION ALL

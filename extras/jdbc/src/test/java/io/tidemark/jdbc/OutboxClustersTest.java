@@ -205,7 +205,8 @@ class OutboxClustersTest extends DatabaseCase {
 
     @Test
     void shouldKeepTheTokenUntilItsClusterIsStored() throws SQLException {
-        WriterIdentity writer = new WriterIdentity(new GroupTable(new OutboxSql(new Database(pool, "tidemark_outbox"), name, LEASE)));
+        WriterIdentity writer =
+                new WriterIdentity(new GroupTable(new OutboxSql(new Database(pool, "tidemark_outbox"), name, LEASE)));
         String token = writer.tag();
         sql("REVOKE INSERT ON tidemark_outbox_group FROM tidemark");
         assertThrows(SQLException.class, () -> writer.onConnected("c"));

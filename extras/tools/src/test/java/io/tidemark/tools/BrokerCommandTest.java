@@ -28,8 +28,12 @@ final class BrokerCommandTest {
     void shouldPrintASecondLineWhenItHasCaughtUp(@TempDir Path data) throws IOException {
         ByteArrayOutputStream output = new ByteArrayOutputStream();
         PipedOutputStream parent = new PipedOutputStream();
-        Terminal terminal =
-                new Terminal(new PipedInputStream(parent), new PrintStream(output, true, UTF_8), System.err, false, /* isPiped= */ false);
+        Terminal terminal = new Terminal(
+                new PipedInputStream(parent),
+                new PrintStream(output, true, UTF_8),
+                System.err,
+                false,
+                /* isPiped= */ false);
         try (Worker worker = Worker.named("broker-command")) {
             var run = worker.prepare(() -> Tidemark.run(
                     terminal, "broker", "--id=1", "--coordination=local:", "--data=" + data, "--exit-with-parent"));

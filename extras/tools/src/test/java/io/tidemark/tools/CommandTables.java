@@ -19,8 +19,8 @@ public final class CommandTables {
     /** Returns a table for each heading of the help. */
     public static Map<String, String> generate() {
         PrintStream none = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
-        CommandLine root =
-                Tidemark.commandLine(new Terminal(InputStream.nullInputStream(), none, none, false, /* isPiped= */ false), Map.of());
+        CommandLine root = Tidemark.commandLine(
+                new Terminal(InputStream.nullInputStream(), none, none, false, /* isPiped= */ false), Map.of());
         Map<String, String> tables = new HashMap<>();
         for (CommandHeadings.Heading heading : CommandHeadings.ALL) {
             StringBuilder table = new StringBuilder("| Command | Purpose |\n|---|---|\n");

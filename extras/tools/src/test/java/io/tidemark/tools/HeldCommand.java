@@ -27,7 +27,9 @@ public final class HeldCommand {
                 }
             }
         };
-        Tidemark.run(new Terminal(System.in, held, held, false, /* isPiped= */ false), Arrays.copyOfRange(args, 1, args.length));
+        Tidemark.run(
+                new Terminal(System.in, held, held, false, /* isPiped= */ false),
+                Arrays.copyOfRange(args, 1, args.length));
     }
 
     private static void haltWithParent() {

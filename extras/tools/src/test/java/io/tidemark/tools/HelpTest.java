@@ -127,6 +127,7 @@ final class HelpTest {
 
     private static CommandLine parser(String... args) {
         PrintStream none = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
-        return Tidemark.commandLine(new Terminal(InputStream.nullInputStream(), none, none, false, /* isPiped= */ false), Map.of(), args);
+        return Tidemark.commandLine(
+                new Terminal(InputStream.nullInputStream(), none, none, false, /* isPiped= */ false), Map.of(), args);
     }
 }

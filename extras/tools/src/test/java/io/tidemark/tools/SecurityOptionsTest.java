@@ -313,6 +313,7 @@ class SecurityOptionsTest {
                 InputStream.nullInputStream(),
                 new PrintStream(OutputStream.nullOutputStream(), true, UTF_8),
                 new PrintStream(err, true, UTF_8),
-                false, /* isPiped= */ false);
+                false,
+                /* isPiped= */ false);
     }
 }

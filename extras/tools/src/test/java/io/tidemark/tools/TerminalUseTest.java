@@ -188,7 +188,8 @@ final class TerminalUseTest {
                 new ByteArrayInputStream(input.getBytes(UTF_8)),
                 new PrintStream(out, true, UTF_8),
                 new PrintStream(err, true, UTF_8),
-                false, /* isPiped= */ false);
+                false,
+                /* isPiped= */ false);
         List<String> args = new ArrayList<>(List.of(command.split(" ", -1)));
         args.addAll(List.of(more));
         int exitCode = Tidemark.run(terminal, Map.of("TIDEMARK_BROKERS", variable), args.toArray(String[]::new));

@@ -250,7 +250,8 @@ final class TypedInputTest {
                 new ByteArrayInputStream(input.getBytes(ISO_8859_1)),
                 new PrintStream(out, false, UTF_8),
                 new PrintStream(err, true, UTF_8),
-                false, /* isPiped= */ false);
+                false,
+                /* isPiped= */ false);
         // Only the last argument may be a path, which may contain spaces.
         String[] parts = command.split(" (?=/)", 2);
         List<String> args = new ArrayList<>(List.of(parts[0].split(" ", -1)));

@@ -50,7 +50,10 @@ public final class Records {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
     }
 
     /** Stores a topic and the record of its one partition. */

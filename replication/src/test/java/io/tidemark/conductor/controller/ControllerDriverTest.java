@@ -1,6 +1,5 @@
 package io.tidemark.conductor.controller;
 
-import io.tidemark.controller.TopicRequests;
 import static io.tidemark.conductor.cluster.Records.P0;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.conductor.cluster.Records;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.CreateTopic;
+import io.tidemark.controller.TopicRequests;
 import io.tidemark.coordination.Entry;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.FileNames;
@@ -181,7 +181,10 @@ class ControllerDriverTest {
                                 null,
                                 0,
                                 0,
-                                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null)),
+                                FileNames.CASE_SENSITIVE,
+                                /* knowsLostEntries= */ false,
+                                "",
+                                null)),
                         StandardCharsets.UTF_8));
         cluster.await("moved", () -> Records.stored(cluster).leaderEpoch() == 1);
 

@@ -1,12 +1,11 @@
 package io.tidemark.conductor.controller;
 
-import io.tidemark.controller.TopicRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.conductor.cluster.Records;
 import io.tidemark.controller.AdminResult;
-import io.tidemark.controller.CreateTopic;
+import io.tidemark.controller.TopicRequests;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.Durability;

@@ -1,6 +1,5 @@
 package io.tidemark.conductor.controller;
 
-import io.tidemark.controller.TopicRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,7 +7,7 @@ import io.tidemark.conductor.controller.TopicStorageTest.Fault;
 import io.tidemark.conductor.controller.TopicStorageTest.World;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.AlterTopic;
-import io.tidemark.controller.CreateTopic;
+import io.tidemark.controller.TopicRequests;
 import io.tidemark.image.TopicState;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;

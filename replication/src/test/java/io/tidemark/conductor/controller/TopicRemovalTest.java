@@ -1,6 +1,5 @@
 package io.tidemark.conductor.controller;
 
-import io.tidemark.controller.TopicRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +10,7 @@ import io.tidemark.conductor.controller.TopicStorageTest.World;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.DeleteTopic;
+import io.tidemark.controller.TopicRequests;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.LeaderElection;
 import io.tidemark.coordination.Leadership;

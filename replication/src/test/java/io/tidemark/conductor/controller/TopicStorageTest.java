@@ -1,6 +1,5 @@
 package io.tidemark.conductor.controller;
 
-import io.tidemark.controller.TopicRequests;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,6 +10,7 @@ import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.Placement;
+import io.tidemark.controller.TopicRequests;
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Listing;

@@ -142,7 +142,10 @@ class BrokerSessionTest {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null);
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null);
         subject.directory.beforeBegin = () ->
                 cluster.put(MetadataKeys.brokerId(1), new String(MetadataJson.encode(winner), StandardCharsets.UTF_8));
 

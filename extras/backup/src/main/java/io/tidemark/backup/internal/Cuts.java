@@ -54,7 +54,13 @@ final class Cuts {
     private final Set<String> deniedGroups = new TreeSet<>();
     private Map<TopicBackup, String> hidden = Map.of();
 
-    Cuts(Admin admin, Leaders leaders, Point point, WriterSettings settings, Rights rights, Supplier<PartitionCopy> newCopy) {
+    Cuts(
+            Admin admin,
+            Leaders leaders,
+            Point point,
+            WriterSettings settings,
+            Rights rights,
+            Supplier<PartitionCopy> newCopy) {
         this.admin = admin;
         this.leaders = leaders;
         this.point = point;
@@ -86,7 +92,8 @@ final class Cuts {
         final Map<PartitionBackup, ClusterCut.End> ends = new HashMap<>();
         bounds.forEach((partition, before) -> {
             final Long offset = offsets.get(partition.name());
-            final ClusterCut.End end = new ClusterCut.End(before, offset == null ? before.end() : offset, offset != null);
+            final ClusterCut.End end =
+                    new ClusterCut.End(before, offset == null ? before.end() : offset, offset != null);
             if (belowMinIsr.contains(partition.name())
                     && !partition.copy().isBroken()
                     && end.lacksRecordsOf(partition.copy())) {

@@ -279,7 +279,11 @@ final class JournalReader implements AutoCloseable {
 
     BackupDescription describe(Point last) {
         return PointDescription.of(
-                last, clusterId, location, summary.sizeBytes(), Journal.firstPointMs(summary.positions(), last.timeMs()));
+                last,
+                clusterId,
+                location,
+                summary.sizeBytes(),
+                Journal.firstPointMs(summary.positions(), last.timeMs()));
     }
 
     @Override

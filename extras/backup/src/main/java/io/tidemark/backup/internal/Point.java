@@ -1,6 +1,5 @@
 package io.tidemark.backup.internal;
 
-import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.Behind;
 import io.tidemark.client.TopicDescription;
 import java.io.BufferedInputStream;
@@ -15,7 +14,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -224,7 +222,8 @@ final class Point {
      *
      * @param hidden the topics that stay although they are not listed
      */
-    List<String> follow(List<TopicDescription> current, Collection<TopicBackup> hidden, Supplier<PartitionCopy> newCopy) {
+    List<String> follow(
+            List<TopicDescription> current, Collection<TopicBackup> hidden, Supplier<PartitionCopy> newCopy) {
         final Map<UUID, TopicBackup> gone = new HashMap<>(topics);
         hidden.forEach(topic -> gone.remove(topic.id()));
         for (TopicDescription description : current) {

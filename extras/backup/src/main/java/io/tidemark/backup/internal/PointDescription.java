@@ -1,7 +1,7 @@
 package io.tidemark.backup.internal;
 
 import io.tidemark.backup.BackupDescription;
-import io.tidemark.backup.BackupDescription.Behind;
+import io.tidemark.backup.Behind;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

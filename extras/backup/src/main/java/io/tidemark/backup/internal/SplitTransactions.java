@@ -70,7 +70,8 @@ final class SplitTransactions implements BatchReader.Handler {
     }
 
     /** Searches the partitions that are not behind, and marks those as behind that it cannot read in time. */
-    static void omit(Client client, Leaders leaders, Point point, ClusterCut cut, WriterSettings settings, long deadlineNs)
+    static void omit(
+            Client client, Leaders leaders, Point point, ClusterCut cut, WriterSettings settings, long deadlineNs)
             throws InterruptedException {
         try (BatchReader reader = Leaders.openReader(client, IsolationLevel.READ_UNCOMMITTED)) {
             final SplitTransactions search = new SplitTransactions(reader);

@@ -159,7 +159,8 @@ class RestoreSafetyTest extends OneBroker {
         store.backup().runOnce(cluster.client());
         store.restoreCopy(cluster, "orders", Instant.MAX);
         final var copy = cluster.admin().describeTopics().get(0);
-        final var source = new PartitionBackup(new TopicPartition(copy.name(), 0), copy.topicId(), new PartitionCopy(0, 0), 0);
+        final var source =
+                new PartitionBackup(new TopicPartition(copy.name(), 0), copy.topicId(), new PartitionCopy(0, 0), 0);
         source.copy().onChunk(10, 0, 0);
 
         try (RestoreTargets targets = new RestoreTargets(cluster.client());

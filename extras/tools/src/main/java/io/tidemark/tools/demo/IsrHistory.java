@@ -3,7 +3,6 @@ package io.tidemark.tools.demo;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalInt;

@@ -122,7 +122,10 @@ class ClusterWatchTest {
                 null,
                 0,
                 0,
-                FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null));
+                FileNames.CASE_SENSITIVE,
+                /* knowsLostEntries= */ false,
+                "",
+                null));
     }
 
     private void put(Key key, byte[] value) {

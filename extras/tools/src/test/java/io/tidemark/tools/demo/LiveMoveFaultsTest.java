@@ -61,7 +61,11 @@ class LiveMoveFaultsTest {
     private final DemoInput input = new DemoInput("move", List.of(new byte[0]), 100);
     private final SendLedger sent = new SendLedger(RECORDS_MAX, DemoRun.PARTITIONS, 1);
     private final ProgressPrinter printer = new ProgressPrinter(new Terminal(
-            InputStream.nullInputStream(), System.out, new PrintStream(OutputStream.nullOutputStream()), false, /* isPiped= */ false));
+            InputStream.nullInputStream(),
+            System.out,
+            new PrintStream(OutputStream.nullOutputStream()),
+            false,
+            /* isPiped= */ false));
     private final Sender sender = new Sender(DemoRun.TOPIC, input, sent, RECORDS_MAX, printer);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

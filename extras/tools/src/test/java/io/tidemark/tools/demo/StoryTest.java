@@ -40,8 +40,8 @@ class StoryTest {
     private static String printed(boolean isInteractive) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         PrintStream err = new PrintStream(bytes, true, UTF_8);
-        ProgressPrinter printer =
-                new ProgressPrinter(new Terminal(InputStream.nullInputStream(), err, err, isInteractive, /* isPiped= */ false));
+        ProgressPrinter printer = new ProgressPrinter(
+                new Terminal(InputStream.nullInputStream(), err, err, isInteractive, /* isPiped= */ false));
         printer.progress("read", 0, 10);
         printer.progress("read", 5, 10);
         printer.step("killed", "it");

@@ -1,6 +1,5 @@
 package io.tidemark.client.internal.producer;
 
-import io.tidemark.client.internal.agent.ConditionalRequests;
 import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.DeliveryTimeoutException;
 import io.tidemark.client.NotEnoughReplicasException;
@@ -12,6 +11,7 @@ import io.tidemark.client.internal.agent.BrokerConnection;
 import io.tidemark.client.internal.agent.BrokerConnections;
 import io.tidemark.client.internal.agent.Call;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.ConditionalRequests;
 import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.agent.LeaderRoute;
 import io.tidemark.client.internal.agent.Metadata;
@@ -27,7 +27,6 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.sbe.ProduceReplyDecoder;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Sends one conditional batch to its leader. Every attempt has the same identity, so a retry of a success succeeds. */

@@ -48,7 +48,10 @@ final class Images {
                             null,
                             0,
                             0,
-                            FileNames.CASE_SENSITIVE, /* knowsLostEntries= */ false, "", null));
+                            FileNames.CASE_SENSITIVE,
+                            /* knowsLostEntries= */ false,
+                            "",
+                            null));
         }
         ClusterImage.Builder image = ClusterImage.empty("cluster").toBuilder()
                 .brokers(brokers)

@@ -1,10 +1,9 @@
 package io.tidemark.group.internal.transaction;
 
-import io.tidemark.group.GroupFixtures;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import io.tidemark.group.GroupSettings;
+import io.tidemark.group.GroupFixtures;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
@@ -179,8 +178,8 @@ final class TransactionCoordinatorTest {
     }
 
     private TransactionCoordinator start(int lossEpoch) {
-        var started =
-                new TransactionCoordinator(GroupFixtures.settings(Long.MAX_VALUE, 0, 1 << 20), log, new Host(epoch, lossEpoch));
+        var started = new TransactionCoordinator(
+                GroupFixtures.settings(Long.MAX_VALUE, 0, 1 << 20), log, new Host(epoch, lossEpoch));
         log.entries.forEach((offset, entry) -> started.replay(entry, offset));
         started.start(0);
         return started;
