@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Runs the programs of the log guides with only this module and Agrona on the class path. */
 class LogGuideTest {
     private static final List<String> PAGES =
-            List.of("log.md", "log-readers.md", "log-failures.md", "outbox.md", "log-archive.md");
+            List.of("log.md", "log-readers.md", "log-failures.md", "local-queue.md", "log-archive.md");
 
     @TempDir
     Path directory;
@@ -32,12 +32,12 @@ class LogGuideTest {
 
     @Test
     @Tag("slow")
-    void shouldResumeTheOutboxAfterTheDeliveredMessages() throws IOException, InterruptedException {
-        final Path outbox = directory.resolve("messages");
+    void shouldResumeTheQueueAfterTheDeliveredMessages() throws IOException, InterruptedException {
+        final Path queue = directory.resolve("messages");
 
-        assertEquals("sent 0 two pears\n", run("Outbox", outbox.toString()));
-        assertEquals("sent 1 two pears\n", run("Outbox", outbox.toString()));
-        try (Log log = Log.open(outbox)) {
+        assertEquals("sent 0 two pears\n", run("LocalQueue", queue.toString()));
+        assertEquals("sent 1 two pears\n", run("LocalQueue", queue.toString()));
+        try (Log log = Log.open(queue)) {
             // The first call of each run deletes what the run before it has delivered.
             assertEquals(1, log.logStartOffset());
         }
@@ -46,12 +46,12 @@ class LogGuideTest {
     // One thread that fills the queue and drains it in turn would otherwise find it still full.
     @Test
     @Tag("slow")
-    void shouldFreeTheSpaceOfADrainedOutbox() throws IOException, InterruptedException {
-        final String drain = "while (outbox.relay((offset, message) -> {}) > 0) {}"
-                + " System.out.println(outbox.log.logStartOffset());";
-        final String source = source("Outbox").replaceFirst("outbox\\.relay\\(.*", drain);
+    void shouldFreeTheSpaceOfADrainedQueue() throws IOException, InterruptedException {
+        final String drain = "while (queue.relay((offset, message) -> {}) > 0) {}"
+                + " System.out.println(queue.log.logStartOffset());";
+        final String source = source("LocalQueue").replaceFirst("queue\\.relay\\(.*", drain);
 
-        assertEquals("1\n", run("Outbox", source, directory.resolve("messages").toString()));
+        assertEquals("1\n", run("LocalQueue", source, directory.resolve("messages").toString()));
     }
 
     @Test

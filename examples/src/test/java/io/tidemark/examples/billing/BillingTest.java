@@ -24,7 +24,7 @@ final class BillingTest {
     @Test
     void shouldShowTheServiceInTheGuide() throws IOException {
         String source = Files.readString(Path.of("src/main/java/io/tidemark/examples/billing/Orders.java"));
-        String guide = Files.readString(Path.of("../docs/guide/database.md"));
+        String guide = Files.readString(Path.of("../docs/guide/database-outbox.md"));
         assertTrue(guide.contains(source.substring(source.indexOf("import"))));
     }
 }
