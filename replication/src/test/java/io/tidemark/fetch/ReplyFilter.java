@@ -4,16 +4,12 @@ import io.tidemark.partition.PartitionId;
 
 /** Lets a model in another package apply the check that {@link ReplyApplier} makes of each reply. */
 public final class ReplyFilter {
-    private final FollowedPartition partition;
-
-    /** Starts following in an epoch, as {@link FollowerFetcher#follow} does. */
-    public ReplyFilter(PartitionId id, int leaderEpoch) {
-        partition = new FollowedPartition(id, null, id);
-        partition.beginEpoch(leaderEpoch);
-    }
+    private ReplyFilter() {}
 
     /** The reply has the id of the last request, so only its epoch decides. */
-    public boolean accepts(int repliedEpoch) {
+    public static boolean accepts(PartitionId id, int followedEpoch, int repliedEpoch) {
+        FollowedPartition partition = new FollowedPartition(id, null, id);
+        partition.beginEpoch(followedEpoch);
         return partition.accepts(repliedEpoch, partition.requestId);
     }
 }

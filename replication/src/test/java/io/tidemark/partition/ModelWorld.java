@@ -105,7 +105,6 @@ final class ModelWorld {
         private PartitionRole role = PartitionRole.NONE;
         private @Nullable PartitionLeader leader;
         private @Nullable PartitionFollower follower;
-        private @Nullable ReplyFilter filter;
         private @Nullable Reply reply;
         /** A reply that was still in flight when a new epoch began. */
         private @Nullable Reply lateReply;
@@ -151,7 +150,6 @@ final class ModelWorld {
             role = PartitionRole.NONE;
             leader = null;
             follower = null;
-            filter = null;
             reply = null;
             lateReply = null;
         }
@@ -371,7 +369,6 @@ final class ModelWorld {
         }
         node.leader = null;
         node.follower = null;
-        node.filter = null;
         if (node.reply != null) {
             node.lateReply = node.reply;
             node.reply = null;
@@ -417,7 +414,6 @@ final class ModelWorld {
         PartitionFollower follower = new PartitionFollower(ID);
         follower.begin(stored, node.log.start(), node.log.end(), node.highWatermark);
         node.follower = follower;
-        node.filter = new ReplyFilter(ID, stored.leaderEpoch());
         node.highWatermark = follower.highWatermark();
     }
 
@@ -557,7 +553,10 @@ final class ModelWorld {
 
     private void deliver(Node node, Reply reply) {
         PartitionFollower follower = node.follower;
-        if (follower == null || !(node.filter.accepts(reply.epoch) || mistake == Mistake.REPLY_OF_ANY_EPOCH)) {
+        if (follower == null) {
+            return;
+        }
+        if (!ReplyFilter.accepts(ID, node.applied.leaderEpoch(), reply.epoch) && mistake != Mistake.REPLY_OF_ANY_EPOCH) {
             return;
         }
         if (reply.diverges) {
