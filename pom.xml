@@ -50,7 +50,7 @@
     <!-- The Maven version of every module. A build from source keeps this one, so that the projects that depend on it
          keep getting the newest code. ./release sets it. -->
     <revision>0.1.0-SNAPSHOT</revision>
-    <!-- The release that the build reports. Between releases, it is the next one with -dev. ./release sets it. -->
+    <!-- The release that the build reports. It is the changelog's first number with -dev, which ./release removes. -->
     <tidemark.release>0.9.0-dev</tidemark.release>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>

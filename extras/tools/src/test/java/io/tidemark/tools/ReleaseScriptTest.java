@@ -1,5 +1,6 @@
 package io.tidemark.tools;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -23,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ReleaseScriptTest {
     private static final Path REPOSITORY = Path.of("../..");
     private static final int MAVEN_STATUS = 7;
-    private static final String UPGRADING = "docs/operations/upgrading.md";
+    private static final String ZOOKEEPER = "docs/operations/zookeeper.md";
     private static final String DEPENDENCIES = "docs/guide/dependencies.md";
 
     @TempDir
@@ -31,12 +32,10 @@ class ReleaseScriptTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
-            Unreleased | 0.6.0          | section=Unreleased; rename it to the release
-            Unreleased | 0.5.0          | section=Unreleased; rename it to the release
-            0.6        | 0.5.0          | version=0.5.0, newest=0.6.0; run ./release 0.6.0
-            0.6        | 0.6.1          | version=0.6.1, newest=0.6.0
-            0.6.1      | 0.6.10         | version=0.6.10, newest=0.6.1
-            0.6        | 0.6.0-SNAPSHOT | usage: ./release VERSION
+            0.6   | 0.5.0          | version=0.5.0, newest=0.6.0; run ./release 0.6.0
+            0.6   | 0.6.1          | version=0.6.1, newest=0.6.0
+            0.6.1 | 0.6.10         | version=0.6.10, newest=0.6.1
+            0.6   | 0.6.0-SNAPSHOT | usage: ./release VERSION
             """)
     void shouldRejectAnotherNumberBeforeItBuilds(String heading, String version, String advice) throws Exception {
         String output = release(heading, version, 2);
@@ -66,51 +65,44 @@ class ReleaseScriptTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0.6, 0.6.0", "0.6.1, 0.6.1-rc1"})
-    void shouldWriteTheNumberIntoThePomAndTheDependenciesOfThePages(String heading, String version) throws Exception {
-        release(heading, version, MAVEN_STATUS);
+    @ValueSource(strings = {"", "-rc1"})
+    void shouldWriteTheNumberIntoThePomAndTheDependenciesOfThePages(String suffix) throws Exception {
+        String version = newestVersion() + suffix;
+
+        release(newestHeading(), version, MAVEN_STATUS);
 
         assertTrue(built("pom.xml").contains("<revision>" + version + "</revision>"));
         assertTrue(built("pom.xml").contains("<tidemark.release>" + version + "</tidemark.release>"));
         assertTrue(built("README.md").contains("<version>" + version + "</version>"));
-        assertTrue(built("README.md").contains("tidemark-release v" + version + "\n"));
         assertTrue(built("README.md").contains("-Drevision=" + version + " "));
         assertFalse(built("pom.xml").contains("<scm") || built("pom.xml").contains("<developers"));
         assertTrue(built(DEPENDENCIES).contains("io.tidemark:tidemark-bom:" + version + "\""));
         assertTrue(built(DEPENDENCIES).contains("tidemark-" + version + "-cli.tar.gz"));
-        for (String page : List.of("README.md", DEPENDENCIES)) {
-            assertFalse(built(page).contains("(unreleased)"), page);
-        }
-        assertEquals(Files.readString(REPOSITORY.resolve(UPGRADING)), built(UPGRADING));
+        assertEquals(Files.readString(REPOSITORY.resolve(ZOOKEEPER)), built(ZOOKEEPER));
     }
 
     @Test
-    void shouldReportNoEarlierReleaseThanTheChangelog() throws IOException {
-        List<String> sections = Files.readAllLines(REPOSITORY.resolve("CHANGELOG.md")).stream()
-                .filter(line -> line.startsWith("## "))
-                .map(line -> line.split(" ", -1)[1])
-                .toList();
-        boolean isUnreleased = sections.get(0).equals("Unreleased");
-        String newest = sections.get(isUnreleased ? 1 : 0);
+    void shouldReportTheReleaseThatHeadsTheChangelog() throws IOException {
         String reported = CommandRun.of("--version").outLines().get(0).replaceFirst("tidemark ([\\d.]+).*", "$1");
 
-        int order = Arrays.compare(parts(reported), parts(newest));
-        assertTrue(
-                isUnreleased ? order > 0 : order == 0,
-                "set tidemark.release in pom.xml to the release that the changelog's first section will be: reported="
-                        + reported + ", newest=" + newest);
+        assertEquals(newestVersion(), reported, "set tidemark.release in pom.xml to the changelog's first number");
     }
 
-    private static int[] parts(String number) {
-        return Stream.of((number + ".0").split("\\.", -1))
-                .limit(3)
-                .mapToInt(Integer::parseInt)
-                .toArray();
+    private static String newestHeading() throws IOException {
+        return Files.readAllLines(REPOSITORY.resolve("CHANGELOG.md")).stream()
+                .filter(line -> line.startsWith("## "))
+                .map(line -> line.split(" ", -1)[1])
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static String newestVersion() throws IOException {
+        return newestHeading().replaceFirst("^\\d+\\.\\d+$", "$0.0");
     }
 
     private String release(String heading, String version, int status, String... options)
             throws IOException, InterruptedException {
-        for (String file : List.of("pom.xml", "extras/bom/pom.xml", "README.md", DEPENDENCIES, UPGRADING)) {
+        for (String file : List.of("pom.xml", "extras/bom/pom.xml", "README.md", DEPENDENCIES, ZOOKEEPER)) {
             write("head/" + file, Files.readString(REPOSITORY.resolve(file)));
         }
         write("head/CHANGELOG.md", "# Changelog\n\n## " + heading + "\n\n## 0.5 (commit a8016c0d)\n");

@@ -68,8 +68,8 @@ final class ReadmeIT {
                 .replaceFirst(output -> output.group().replaceAll("\\(.*\\)|(?<=of the kill, ).*|\\d[\\d,.]*", "..."));
 
         run(page
-                // The build that runs this test has built and tested the jars. It needs no checkout of a release.
-                .replaceAll("(?m)^(git .*|mvn .*|\\./verify)\n", "")
+                // The build that runs this test has built and tested the jars.
+                .replaceAll("(?m)^(mvn|\\./verify) .*\n", "")
                 .replaceAll(SIMULATION, "")
                 .replace("tidemark demo", "tidemark demo --records 20000"));
     }

@@ -1,5 +1,6 @@
 package io.tidemark.tools.compat;
 
+import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
@@ -28,22 +29,23 @@ final class ChangelogTest {
             "client-key", "Client keys",
             "property", "Spring properties");
 
-    // A release gets its commit into its heading once it is recorded.
+    // A reader installs the checkout, so that the manual beside it describes what was installed.
     @Test
-    void shouldPinTheNewestReleaseInTheReadme() throws IOException {
-        String changelog = read("CHANGELOG.md");
-        String number = find("(?m)^## (\\S+) \\(commit ", changelog).get(0);
-        String commit = find("(?m)^## \\S+ \\(commit (\\w+)", changelog).get(0);
+    void shouldShowTheFirstNumberOfTheChangelogInTheReadmeAndTheGuides() throws IOException {
+        String number = find("(?m)^## (\\S+)", read("CHANGELOG.md")).get(0);
         String version = number.matches("\\d+\\.\\d+") ? number + ".0" : number;
-        String readme = read("README.md");
+        StringBuilder pages = new StringBuilder(read("README.md"));
+        try (Stream<Path> guides = Files.list(ROOT.resolve("docs/guide"))) {
+            for (Path guide : guides.filter(path -> path.toString().endsWith(".md")).toList()) {
+                pages.append(Files.readString(guide));
+            }
+        }
 
-        assertEquals(List.of(number), find("newest release, ([\\d.]+),", readme));
-        assertEquals(List.of(commit), find("git worktree add \\S+ (\\w+)", readme));
-        assertEquals(List.of(version, version), find("-D(?:revision|tidemark\\.release)=(\\S+)", readme));
-        String pages = readme + read("docs/guide/dependencies.md") + read("docs/guide/junit.md");
+        assertEquals(List.of(version), find("(?m)^mvn -q install .*-Drevision=(\\S+)", read("README.md")));
         assertEquals(
                 Set.of(version),
-                Set.copyOf(find("tidemark(?:-[a-z-]+</artifactId>[\\s+]*<version>|-bom:|-)(\\d[\\d.]+)", pages)));
+                Set.copyOf(find(
+                        "tidemark(?:-[a-z-]+</artifactId>[\\s+]*<version>|-bom:|-)(\\d[\\d.]+)", pages.toString())));
     }
 
     @ParameterizedTest
