@@ -90,7 +90,7 @@ final class GuideCompiler {
         if (!script.isRunElsewhere() && outside.find()) {
             fail(block + " would use " + outside.group() + "; replace it in guide-examples.txt");
         }
-        String imports = IMPORTS + (block.page().matches("guide/(log|outbox).*") ? LOG : CLIENT);
+        String imports = IMPORTS + (block.page().matches("guide/(log|local-queue).*") ? LOG : CLIENT);
         String lines = "\n".repeat(block.line());
         String body;
         if (TYPES.matcher(code).lookingAt()) {
