@@ -40,15 +40,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs the numbered steps of docs/operations/repair.md, with TLS for the embedded ZooKeeper. A host is a directory, and
- * its service is a broker process.
+ * Runs the numbered steps of docs/operations/data-copies.md, with TLS for the embedded ZooKeeper. A host is a
+ * directory, and its service is a broker process.
  */
 @Tag("slow")
 @Tag("long")
 @Timeout(600)
 class RollingBackupTest {
-    private static final String BACKUP = "Back up without downtime";
-    private static final String RESTORE = "Restore the cluster from rolling backups";
+    private static final String BACKUP = "Rolling copies of the data directories";
+    private static final String RESTORE = "Restore the cluster from rolling copies";
     private static final String EXTERNAL = "With an external store";
     private static final int RECORDS = 500;
     private static final List<String> HOSTS = List.of("h1", "h2", "h3");
@@ -236,7 +236,7 @@ class RollingBackupTest {
     }
 
     private static String text(String heading) throws IOException {
-        return BackupGuideTest.section("repair.md", heading).collect(Collectors.joining("\n"));
+        return BackupGuideTest.section("data-copies.md", heading).collect(Collectors.joining("\n"));
     }
 
     private static List<Step> steps(String heading) throws IOException {
