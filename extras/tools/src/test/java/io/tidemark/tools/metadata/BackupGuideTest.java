@@ -78,7 +78,7 @@ class BackupGuideTest {
         servers.loseZooKeeper();
         follow("repair.md", "Rebuild a lost store");
         writeAndReadAll(3, servers.zk("/tidemark"));
-        follow("repair.md", "Restore the metadata");
+        follow("repair.md", "Import an export");
         writeAndReadAll(3, servers.etcd("/restored"));
     }
 
