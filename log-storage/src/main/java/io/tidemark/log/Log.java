@@ -546,6 +546,9 @@ public final class Log implements AutoCloseable {
      * Removes every batch that contains an offset at or above the given one. Existing leases remain valid. Owner thread
      * only; blocks for several fsyncs.
      *
+     * <p>The truncation is durable when this returns, but is not atomic. A crash before that leaves a prefix of the old
+     * log, which can still have some of the records to remove.
+     *
      * @param offset the new end offset. It is rounded down to the end of the last batch that remains, but not below the
      *     log start. If it is below the log start, the log is emptied and restarts there.
      * @return the new end offset; unchanged if it was not above {@code offset}
@@ -559,7 +562,8 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Deletes all records and restarts the log at the given offset. Owner thread only; blocks for several fsyncs.
+     * Deletes all records and restarts the log at the given offset. Owner thread only; blocks for several fsyncs. As
+     * with {@link #truncateTo}, a crash during the call can leave a prefix of the old log.
      *
      * @param offset 0 or more
      * @throws DiskFullException if there is no space to record the truncation; nothing was removed

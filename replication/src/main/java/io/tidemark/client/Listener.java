@@ -162,6 +162,9 @@ public interface Listener extends AutoCloseable {
          * <p>A changed delay also applies to the records that are waiting for it. If it is removed, they still get
          * their attempt, even from a listener without delays.
          *
+         * <p>If workers are scarce, new records get at least as much of the workers' time as the retries of each delay.
+         * With {@code orderedByKey}, retries begin on at most half of the workers while new records wait.
+         *
          * @param delays at most 100, each from 1 ms to 365 days. Default: none
          */
         default Builder<T> retryAfter(Duration... delays) {
