@@ -8,7 +8,8 @@ import java.util.Locale;
 
 /**
  * Says for which cluster a row was written. The tables have no column for that, so a row's first header is its
- * <i>tag</i>: the id of a cluster, or the token of a {@link WriterIdentity} that did not know its cluster.
+ * <i>tag</i>: the id of a cluster, or the {@linkplain WriterIdentity token} of an instance that did not know its
+ * cluster.
  */
 final class Destination {
     static final String HEADER = "tidemark.cluster";

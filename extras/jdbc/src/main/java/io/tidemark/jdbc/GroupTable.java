@@ -5,8 +5,9 @@ import java.util.List;
 
 /**
  * The writes to {@code tidemark_outbox_group}. The row with the outbox's name has the group's suffix, and the cluster
- * of rows without one. The row of a {@link WriterIdentity} has its token after that name, and the time of the write as
- * its suffix. Each change is a deletion and an insert, because the role may lack UPDATE. Thread-safe.
+ * of rows without one. An instance that has used its {@linkplain WriterIdentity token} has a row too, with the token
+ * after that name, and the time of the write as its suffix. Each change is a deletion and an insert, because the role
+ * may lack UPDATE. Thread-safe.
  */
 final class GroupTable {
     private static final String REGISTER =

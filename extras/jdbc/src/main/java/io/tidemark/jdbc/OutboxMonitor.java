@@ -9,9 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renews the {@link WriterIdentity}'s lease, raises the {@link ScanFloor} and takes the {@link OtherClusterCounts}. It
- * has its own thread, because the relay's can wait for a broker, and must not wait for a count. Owned by that thread,
- * except for {@link #stop}.
+ * Renews the lease of this instance's {@linkplain WriterIdentity token}, raises the {@linkplain ScanFloor floor} of the
+ * relay's queries, and {@linkplain OtherClusterCounts counts} the rows of other clusters. It has its own thread,
+ * because the relay's can wait for a broker, and must not wait for a count. Owned by that thread, except for
+ * {@link #stop}.
  */
 final class OutboxMonitor {
     private static final Logger LOG = LoggerFactory.getLogger(Outbox.class);

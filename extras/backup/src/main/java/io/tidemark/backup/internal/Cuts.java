@@ -23,7 +23,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Takes one {@link ClusterCut}, and updates the point's topics. The order of its requests is the rule:
+ * Takes one {@linkplain ClusterCut cut} of the cluster, and updates the point's topics. The order of its requests is
+ * the rule:
  *
  * <ol>
  *   <li>The log starts. Whatever let an application delete records, such as a snapshot, is then below the cut.
