@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>behind</td><td>the copy may lack something of the last cut, and {@link #behind} says why</td>
  *     <td>with the next cut, which decides anew</td></tr>
  * <tr><td>broken</td>
- *     <td>the log no longer continues the copy, as after an unclean election, so the copy does not grow and the partition stays behind</td>
+ *     <td>the log no longer continues the copy, as after an unclean election, so the copy does not grow and the
+ *     partition stays behind</td>
  *     <td>when the next copy replaces it</td></tr>
  * <tr><td>being renewed</td><td>a next copy is catching up</td><td>with {@link #onRenewed}</td></tr>
  * </table>
