@@ -25,11 +25,41 @@ import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of batches and its two indexes. It is mapped on demand, and the file stays open only while active or
- * unflushed. Bytes at or beyond {@link #size()} are not part of it. Thread-safe unless stated otherwise; the monitor
- * guards changes to the mapping, indexes and handle.
+ * One file of a log's batches, with its offset index and time index. Bytes at or beyond {@link #size()} are not part of
+ * the segment: they are preallocated zeros, or batches that are unpublished or were truncated. The file is mapped on
+ * demand, and stays open only while a writer uses it or it is unflushed.
  *
- * <p>Where files are not mapped, the mapping is empty and only counts leases, and each reader gets a {@link FileView}.
+ * <p><b>Leases.</b> A reader calls {@link #acquire()} to get a <i>lease</i>, which is a counted reference to the
+ * mapping. The segment holds one reference itself, and the last release unmaps the file. A lease stays valid whatever
+ * happens to the segment. It also protects the indexes, whose memory other segments reuse once no lease is left. Where
+ * files are not mapped, as on Windows, the mapping is empty and only counts leases. Each reader then copies from the
+ * file through a {@link FileView}, and can do so only until {@link #endReads()}.
+ *
+ * <p><b>States.</b> A segment can be in several states at once. Unless it is pinned or retired, the
+ * {@link MappingCache} may <i>evict</i> it at any time, and the next reader then maps the file again.
+ *
+ * <table>
+ * <caption>States</caption>
+ * <tr><th>state</th><th>meaning</th><th>begins with</th><th>ends with</th></tr>
+ * <tr><td>pinned</td><td>A writer or a hold needs the mapping, so the cache must not evict it</td>
+ *     <td>{@code openForAppend}, {@code pin}, {@code hold}</td><td>{@code unpin}, {@code cancelHold},
+ *     {@code retire}</td></tr>
+ * <tr><td>held</td><td>Its file is about to be renamed or replaced, and readers of an older view of the log must
+ *     continue without opening it</td><td>{@code hold}</td><td>{@code cancelHold}; otherwise the segment is
+ *     retired</td></tr>
+ * <tr><td>sealed</td><td>It is flushed and takes no appends, so its indexes can be dropped and loaded again</td>
+ *     <td>{@code seal}, or the constructor</td><td>never</td></tr>
+ * <tr><td>retired</td><td>It has left the log, or the log is closed. New readers get null, and leases stay valid</td>
+ *     <td>{@code retire}</td><td>never</td></tr>
+ * </table>
+ *
+ * <p>Typically, the first append pins a segment, the roll unpins it, the flush after the roll seals it, and retention
+ * retires it. Truncation and compaction hold it before they rename its file.
+ *
+ * <p><b>Threads.</b> Only the thread that appends raises the size. The methods that flush or seal require the log's
+ * flush lock. Any thread may read, and may evict other segments by doing so. The segment's monitor guards changes to
+ * the states, the mapping, the indexes and the open file. A reader does not take it while the mapping and the indexes
+ * are in memory.
  */
 public final class Segment {
     /** Ends the message for corrupt bytes. */
@@ -48,13 +78,16 @@ public final class Segment {
     /** Null if the file is mapped. */
     private final @Nullable SegmentSource source;
 
+    /** The bytes that readers may see. Accessed through {@code SIZE}, so that an append needs no full fence. */
     @SuppressWarnings("UnusedVariable") // by SIZE
     private int size;
 
     /** Bytes that the last fsync covered. Written under the flush lock. */
     private volatile int flushedSize;
 
+    /** The cache's tick at the last {@link #acquire()}. A race only makes the order of evictions less exact. */
     private int lastUsed;
+
     private volatile @Nullable MappedFile mapping;
     private volatile boolean retired;
     private volatile boolean sealed;
@@ -65,8 +98,9 @@ public final class Segment {
     /** Whether {@link #mapping} was installed by a writer. */
     private boolean isWritable;
 
+    /** Earlier mappings that readers may still lease. See {@link #remember}. Guarded by the monitor. */
     private final List<MappedFile> replaced = new ArrayList<>(0);
-    /** References of the writer's earlier mappings, which spare the appender the time to unmap them. */
+    /** References to the writer's earlier, smaller mappings. See {@link #keepOutgrown()}. */
     private volatile List<MappedFile> outgrown = List.of();
 
     /**
@@ -98,11 +132,14 @@ public final class Segment {
     }
 
     /**
-     * Returns the same file with an earlier end. It gets the open file; this segment is to be retired.
+     * Returns a new, unsealed segment for the same file with an earlier end, for a truncation. The file is not trimmed
+     * here, because readers of this segment may still lease the truncated batches. The new segment takes over the open
+     * file, and the caller must retire this one.
      *
      * @param position where it ends, above 0
      */
     public Segment shortenedTo(int position) {
+        // Without a lease, an eviction could give the memory of the indexes to another segment while they are copied.
         final MappedFile lease = acquire();
         if (lease == null) {
             throw new IllegalStateException("segment is retired: file=" + path());
@@ -112,6 +149,7 @@ public final class Segment {
                     index().copyUpTo(position, directory.cache().memory());
             final Segment shorter =
                     new Segment(directory, baseOffset, position, copy, indexes.timesUpTo(position), false);
+            // The remaining records keep their age, so that a truncation does not delay their retention.
             shorter.age.storedBy(position, age.lastMs(position));
             file.handOver(shorter.file, position);
             return shorter;
@@ -158,7 +196,8 @@ public final class Segment {
     }
 
     public int size() {
-        // Acquire: pairs with the release in publish, so that the bytes below the size are seen.
+        // This acquire pairs with the release in publish. With plain accesses, a reader could see the size grow from
+        // 4,000 to 4,100 before it sees those 100 bytes, and would report the batch as corrupt.
         return (int) SIZE.getAcquire(this);
     }
 
@@ -172,14 +211,17 @@ public final class Segment {
     }
 
     /**
-     * Takes a reference of the mapping, and maps the file when it is not mapped. It covers every {@link #size()} that
-     * was read before this call, but not always a later one.
+     * Returns a lease, and maps the file if it is not mapped. Read {@link #size()} before this call, and stay below
+     * that size. The writer changes to a larger mapping as the segment grows, so a lease may have 1 MiB while a size
+     * that is read later is 1.2 MiB.
      *
      * @return the mapping, to be released; null when the segment was retired
      */
     public @Nullable MappedFile acquire() {
         while (true) {
             final MappedFile current = mapping;
+            // Another thread may have unmapped it since the line above, and an access would then crash the JVM. In that
+            // case tryRetain fails, and the loop gets a new mapping or finds the segment retired.
             if (current != null && current.tryRetain()) {
                 lastUsed = directory.cache().tick();
                 if (source == null) {
@@ -190,11 +232,15 @@ public final class Segment {
             if (!mapOnDemand()) {
                 return null;
             }
+            // The cache can evict only the mappings that it knows of.
             countIndexes();
         }
     }
 
-    /** Like {@link #acquire()}, but never blocks: returns null unless the mapping and offset index are in memory. */
+    /**
+     * Like {@link #acquire()}, but never blocks: returns null unless the mapping and offset index are in memory. If the
+     * segment {@linkplain #isCopied() is copied}, the lease is empty and protects only the indexes.
+     */
     public @Nullable MappedFile acquireIfOpen() {
         final MappedFile current = mapping;
         return current != null && indexes.offsetsInMemory() != null && current.tryRetain() ? current : null;
@@ -230,6 +276,7 @@ public final class Segment {
     }
 
     private synchronized boolean mapOnDemand() {
+        // The file of a retired segment may be gone or belong to a newer one, and nothing would release a new mapping.
         if (retired) {
             return false;
         }
@@ -292,7 +339,7 @@ public final class Segment {
     synchronized void pin(MappedFile writable) {
         final MappedFile before = mapping;
         if (before != null) {
-            // First, because it allocates.
+            // This comes first because it allocates: if the heap is full, the segment is still unchanged.
             remember(before);
         }
         mapping = writable;
@@ -303,7 +350,11 @@ public final class Segment {
         }
     }
 
-    /** Keeps the writer's mapping beyond the next {@link #pin}, at most until the segment is evicted or retired. */
+    /**
+     * Keeps a reference to the writer's mapping beyond the next {@link #pin}. Otherwise the append that changes from
+     * the mapping of 64 MiB to that of 128 MiB would release the last reference, and would have to wait for the
+     * unmapping. Maintenance calls {@link #releaseOutgrown()} instead, as do eviction and retirement.
+     */
     synchronized void keepOutgrown() {
         final MappedFile current = mapping;
         if (isWritable && current != null) {
@@ -328,10 +379,19 @@ public final class Segment {
         }
     }
 
-    /** Keeps the file mapped until {@link #retire()}, so that readers of an older view survive its renaming. */
+    /**
+     * Lets readers continue without the names of the segment's files, until {@link #retire()} or {@link #cancelHold()}.
+     * Truncation and compaction rename files before they publish the log's new view, so readers still reach this
+     * segment in between. Without a hold, a reader that maps it then would find no file, or would find the compacted
+     * copy and read it with the size and the indexes of the original.
+     *
+     * <p>A held segment loads no index. If its offset index is not in memory, readers search from its start.
+     */
     public synchronized void hold() {
         pinned = true;
         if (size() > 0) {
+            // This loads the value, and must precede setting held. Afterwards, a missing time index counts as empty, so
+            // the largest timestamp would be -1 and a search by time would skip the segment.
             indexes.maxTimestamp();
             mapOnDemand();
             if (source != null) {
@@ -369,12 +429,15 @@ public final class Segment {
         unpin();
     }
 
-    /** Whether the segment has to do without its files. Guarded by its monitor. */
+    /** Whether the indexes must not be loaded or rebuilt from files. See {@link #hold()}. Requires the monitor. */
     boolean isHeld() {
         return held;
     }
 
-    /** Makes the mapping evictable once appends have ended. */
+    /**
+     * Makes the mapping evictable once appends or a hold have ended. The segment is added to the cache here, because a
+     * writer installs its mapping without the cache, and the cache forgets a pinned segment that it tried to evict.
+     */
     public void unpin() {
         synchronized (this) {
             pinned = false;
@@ -385,11 +448,13 @@ public final class Segment {
         directory.cache().add(this);
     }
 
-    /** Drops the mapping and indexes until the next read. Leases remain valid. */
+    /** Drops the mapping until the next read, and the indexes too if the segment is sealed. Leases remain valid. */
     void evict() {
         final MappedFile dropped;
         synchronized (this) {
-            // A retired one keeps its index: its file may have another name by now, and readers may still need it.
+            // The cache chooses a segment before it calls this, so the segment may have been pinned or retired since. A
+            // writer uses the mapping without a lease of its own, so unmapping it would crash the JVM. A retired
+            // segment keeps its indexes: readers with a lease may need them, and its files may be gone.
             if (pinned || retired) {
                 return;
             }
@@ -398,6 +463,8 @@ public final class Segment {
             if (dropped != null) {
                 remember(dropped);
             }
+            // Only a sealed segment has complete index files to load again. The memory is reused once all mappings in
+            // the list are released, so the list must already have the one that was just dropped.
             if (sealed) {
                 indexes.drop(replaced);
             }
@@ -408,7 +475,12 @@ public final class Segment {
         }
     }
 
-    /** A mapping that new readers do not get any more may still be leased: the file must not be truncated below it. */
+    /**
+     * Records a mapping that new readers no longer get, so that {@link #retire()} still reports its leases. Suppose
+     * that a reader leases the bytes up to 8,000, the cache evicts the mapping, and the log is truncated at byte 5,000.
+     * If the segment had forgotten the mapping, the file would be trimmed at once, and the reader would get zeros or a
+     * memory fault.
+     */
     private void remember(MappedFile dropped) {
         replaced.removeIf(MappedFile::isUnmapped);
         replaced.add(dropped);
@@ -424,7 +496,7 @@ public final class Segment {
         final List<MappedFile> leased;
         releaseOutgrown();
         synchronized (this) {
-            // Allocate first, so that the call can be repeated if the heap is full.
+            // The list is allocated before any field changes, so that the call can be repeated if the heap is full.
             dropped = mapping;
             leased = new ArrayList<>(replaced);
             if (dropped != null) {
@@ -435,6 +507,7 @@ public final class Segment {
             mapping = null;
             open = file.take();
             replaced.clear();
+            // Other segments get the memory of the indexes only after the last of these leases is released.
             indexes.giveBack(leased);
         }
         endReads();
@@ -445,17 +518,19 @@ public final class Segment {
         if (open != null) {
             open.close();
         }
-        // A reader that copies has lost the file, so only the indexes wait for it.
+        // If the file is not mapped, endReads has already ended all access to it. The caller then need not wait for any
+        // lease before it trims or deletes the file.
         leased.removeIf(lease -> source != null || lease.isUnmapped());
         return leased;
     }
 
     /**
-     * Returns the position of the first batch that ends at or after an offset. It takes base offsets as they are
-     * stored, so records must not be delivered by it.
+     * Returns the position of the first batch that ends at or after an offset, or {@code limit} if there is none. No
+     * checksum covers a batch's base offset, and this method does not compare it with the neighbouring batches. A read
+     * that delivers records must therefore not rely on it alone.
      *
      * @param limit size of the segment as the caller saw it
-     * @throws CorruptLogException if the batch header is invalid
+     * @throws CorruptLogException if a batch that may hold the offset has an invalid header
      */
     public int positionOf(DirectBuffer buffer, long offset, int limit) {
         final long entry = entryAtOffset(buffer, offset, limit);
@@ -464,6 +539,8 @@ public final class Segment {
         while (at < limit) {
             final int bytes = BatchOrder.sizeAt(buffer, at, limit);
             if (bytes < 0) {
+                // A corrupt header matters only if it may hide the offset. If the next intact batch starts at 50, a
+                // search for 60 continues there. A search for 45 must throw, or its caller would skip records.
                 final int next = resume(buffer, previous, at, limit, Long.MAX_VALUE);
                 if (next == limit || BatchDescriptor.baseOffset(buffer, next) > offset) {
                     throw noBatchAt(buffer, at, limit);
@@ -480,12 +557,17 @@ public final class Segment {
         return limit;
     }
 
-    /** Returns the last entry of the index that is not above an offset and matches its batch, if there is one. */
+    /**
+     * Returns the last index entry that is not above an offset and matches its batch, or {@link OffsetIndex#NO_ENTRY}.
+     * Index files are not fsynced, so an entry can be wrong although the batches are intact. If the entry for offset 40
+     * pointed to the batch at 70, a read from 50 would skip 20 records. A mismatch therefore rebuilds the index.
+     */
     public long entryAtOffset(DirectBuffer buffer, long offset, int limit) {
         long entry = indexForReader().floor(offset - baseOffset);
         if (entry != OffsetIndex.NO_ENTRY && !isSound(buffer, entry, limit)) {
             final OffsetIndex index = indexes.rebuild();
             entry = index.floor(offset - baseOffset);
+            // If the batch is corrupt, the rebuild keeps the old index. The search then starts at an earlier entry.
             while (entry != OffsetIndex.NO_ENTRY && !isSound(buffer, entry, limit)) {
                 entry = index.floor(OffsetIndex.relativeOffset(entry) - 1L);
             }
@@ -541,9 +623,14 @@ public final class Segment {
         return loaded;
     }
 
-    /** Charges the loaded indexes to the cache. */
+    /**
+     * Registers the segment in the cache, with the present size of its indexes. The caller must not hold the monitor:
+     * the cache may evict other segments, which takes their monitors, so two such calls could deadlock.
+     */
     private void countIndexes() {
         directory.cache().add(this);
+        // A concurrent retire may have removed the segment just before it was added. It would then stay in the cache
+        // and count against its limits.
         if (retired) {
             directory.cache().remove(this);
         }
@@ -637,7 +724,11 @@ public final class Segment {
         return indexes.memoryBytes();
     }
 
-    /** Whether derived files may be written for the segment. Guarded by its monitor. */
+    /**
+     * Whether rebuilt indexes may be written to the segment's files. The indexes of an unsealed segment may still grow,
+     * and the file names of a retired one may belong to a newer segment with the same base offset. Requires the
+     * monitor.
+     */
     boolean hasFilesOfItsOwn() {
         return sealed && !retired;
     }
@@ -646,13 +737,19 @@ public final class Segment {
         return sealed;
     }
 
-    /** The open file for a writer; it stays open until {@link #unpin()} at least. */
+    /**
+     * Returns the open file for a writer, and pins the segment. Without the pin, a flush could close the file or an
+     * eviction could drop the indexes while the new writer is still mapping the file.
+     */
     synchronized FileHandle openForAppend() throws IOException {
         pinned = true;
         return file.open();
     }
 
-    /** Closes the file unless a writer needs it. It must be flushed. */
+    /**
+     * Closes the file unless a writer needs it. The segment must be flushed: the system reports a failed write only to
+     * files that were open when it failed, so an fsync after reopening could succeed although bytes were lost.
+     */
     public void closeIfIdle() throws IOException {
         final FileHandle open;
         synchronized (this) {
@@ -663,7 +760,11 @@ public final class Segment {
         }
     }
 
-    /** Fsyncs and closes the file unless a writer needs it. Needs no descriptor, but the flush lock. */
+    /**
+     * Fsyncs and closes the file unless a writer needs it. It opens nothing, so it frees a descriptor even if the
+     * process has none left. A flush of the log cannot do that, because it may have to open the directory. Requires the
+     * flush lock.
+     */
     public void releaseFile() throws IOException {
         if (!pinned && file.isOpen() && unflushedBytes() > 0) {
             force();
@@ -673,7 +774,11 @@ public final class Segment {
         }
     }
 
-    /** See {@link SegmentFile#doubt}. Requires the flush lock. */
+    /**
+     * Marks bytes of an earlier process to be written again before the next fsync. If an fsync failed in that process,
+     * the kernel may count their pages as clean, and the next fsync would succeed without writing them. Requires the
+     * flush lock.
+     */
     public void doubt(int from, int to) {
         file.doubt(from, to);
     }
@@ -681,6 +786,8 @@ public final class Segment {
     /** Makes the segment durable. Requires the flush lock. */
     public void force() throws IOException {
         if (!sealed) {
+            // The size is read before the fsync, because appends continue during it. If it grows from 4,000 to 4,100
+            // meanwhile, only 4,000 bytes are known to be durable.
             final int bytes = size();
             final boolean wasOpen = file.isOpen();
             try (FileHandle open = beginForce()) {
@@ -688,16 +795,19 @@ public final class Segment {
             }
             flushedSize = bytes;
             if (!wasOpen && unflushedBytes() == 0) {
-                // One flush may cover more segments than the process has descriptors.
+                // The file was opened only for this fsync. One flush may cover more segments than the process has
+                // descriptors, so it must not leave them all open.
                 closeIfIdle();
             }
         }
     }
 
     /**
-     * Returns the file for one fsync, after which the caller closes it. Only this call requires the flush lock. After a
-     * roll, the writer's mapping is dropped first: an fsync write-protects each dirty mapped page and interrupts the
-     * process's other cores to do so, which costs several times the write itself.
+     * Returns the file for one fsync, after which the caller closes it. This call requires the flush lock, but the
+     * fsync does not: the handle stays valid even if the segment is sealed or retired meanwhile.
+     *
+     * <p>After a roll, the writer's mapping is dropped first. An fsync write-protects each dirty mapped page and
+     * interrupts the process's other cores to do so, which costs several times the write itself.
      */
     public FileHandle beginForce() throws IOException {
         if (hasUnusedWritableMapping()) {
@@ -707,7 +817,10 @@ public final class Segment {
         return file.beginForce();
     }
 
-    /** Records that this many bytes are durable. Requires the flush lock. */
+    /**
+     * Records that this many bytes are durable. The value never falls, because a background fsync of 4,000 bytes may
+     * report here after another flush has covered 5,000. Requires the flush lock.
+     */
     public void setFlushedSize(int bytes) {
         flushedSize = Math.max(flushedSize, bytes);
     }
@@ -717,7 +830,10 @@ public final class Segment {
         return sealed ? 0 : Math.max(0, size() - flushedSize);
     }
 
-    /** Returns how many fsyncs have begun. The count may wrap around. */
+    /**
+     * Returns how many fsyncs have begun. While they are frequent, the writer uses the channel instead of the mapping.
+     * The count may wrap around.
+     */
     int fsyncs() {
         return fsyncs.get();
     }
@@ -726,16 +842,20 @@ public final class Segment {
         return isWritable && !pinned;
     }
 
-    /** Truncates what lies beyond the size, unless a mapping of another size may still show it. */
+    /**
+     * Trims the file to the size, which removes the preallocated zeros. It neither fsyncs nor waits for leases, so no
+     * reader may ever have seen the bytes beyond the size. That rules out a segment from {@link #shortenedTo}.
+     */
     public void cut() throws IOException {
         file.open().truncate(size());
     }
 
     /**
-     * Writes the indexes and closes the file: nothing will be appended and everything is flushed. Indexes are derived,
-     * so they are not flushed.
+     * Writes the indexes and closes the file. The caller must have flushed the segment after its last append, because
+     * {@link #force()} skips a sealed segment. The index files are not fsynced, because they can be rebuilt.
      */
     public void seal() throws IOException {
+        // This precedes setting sealed, after which an eviction may drop the indexes and reuse their memory.
         directory.writeIndexes(this, index(), times());
         final FileHandle open;
         final boolean isInUse;
@@ -748,7 +868,8 @@ public final class Segment {
             open.close();
         }
         if (!isInUse) {
-            // The indexes become evictable only now.
+            // An earlier eviction, such as that of beginForce, had to keep the indexes. The cache must learn of them
+            // now, or every rolled segment could keep its indexes on the heap. For a pinned one, unpin does this.
             countIndexes();
         }
     }
