@@ -50,13 +50,53 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One open log: composes its parts, maintains it and closes it. The methods of maintenance belong to the maintenance
- * thread; all others are thread-safe unless stated otherwise.
+ * One open log. It creates and connects the log's parts, and runs the operations that involve several of them:
+ * truncation, a cycle of maintenance, and the close. Appends and reads go directly to the parts.
+ *
+ * <p>Three names are similar, but mean different things:
+ *
+ * <ul>
+ * <li>{@code owners} are objects, not threads. Each one owns a piece of the state that the parts share.
+ * <li>The <i>owner thread</i> is the one thread that may append, roll and truncate. The first thread that writes
+ *     becomes the owner, until it ends or releases the log. A <i>shared</i> log has no owner thread: any thread may
+ *     write, and each write takes a lock.
+ * <li>{@code ownership} is the {@link WriterGuard} that enforces this rule, and lets a close wait for a write.
+ * </ul>
+ *
+ * <table>
+ * <caption>The parts, by their job</caption>
+ * <tr><th>job</th><th>fields</th><th>used by</th></tr>
+ * <tr><td>Shared state</td><td>{@code owners}, and from it {@code context}, {@code status}, {@code segments},
+ *     {@code flushPoint} and {@code settings}</td><td>any thread</td></tr>
+ * <tr><td>Reading</td><td>{@code reader}, {@code pages}</td><td>any thread</td></tr>
+ * <tr><td>Writing</td><td>{@code writes}, {@code appender}, {@code active}, {@code truncation}</td><td>the owner
+ *     thread, through {@code ownership}. Other threads ask it to roll or park</td></tr>
+ * <tr><td>Flushing</td><td>{@code flusher}, {@code backgroundFlush}</td><td>any thread; they take the flush
+ *     lock</td></tr>
+ * <tr><td>Deleting</td><td>{@code retention}, {@code removal}</td><td>maintenance decides; any thread may delete under
+ *     the flush lock</td></tr>
+ * <tr><td>Compacting and checking</td><td>{@code cleaner}, {@code closedSegments}</td><td>maintenance</td></tr>
+ * <tr><td>Files beside the segments</td><td>{@code snapshots}, {@code storedSettings}</td><td>mainly maintenance and
+ *     the close</td></tr>
+ * </table>
+ *
+ * <p><b>States.</b> A log is <i>usable</i> until it fails or is closed. A <i>failed</i> log rejects writes for good,
+ * because an fsync that is repeated after an error can succeed although data was lost. It must be closed and opened
+ * again. A <i>closed</i> log has released its files and mappings, but the leases of its readers remain valid. A
+ * <i>parked</i> log is still usable: it has only released its active segment, which the next append maps again.
+ *
+ * <p><b>Threads.</b> {@link #maintain}, {@link #checkFiles} and {@link #compactNow} belong to <i>maintenance</i>, which
+ * is the thread that holds the store's maintenance lock. Other methods are thread-safe unless stated otherwise. Locks
+ * are taken in this order: {@code closeLock}, the lock of {@code ownership}, the flush lock. The flush lock serializes
+ * flushes, deletions, truncations and the close.
  */
 @SuppressWarnings("try") // A Mutex is only entered and left.
 public final class OpenLog implements SizeLimit.Counted {
     private static final long DESCRIPTOR_RETRY_MS = 100;
-    /** A large store checks a log that has not changed only once a second, which would make its flush late. */
+    /**
+     * How long before its flush is due a shared log asks to be checked in every cycle. A store with more than 64 logs
+     * checks an unchanged log only once a second, so a flush that is due in 200 ms could otherwise be 800 ms late.
+     */
     private static final long FLUSH_NEAR_MS = 1_100;
 
     /** The calls to the store that name the log. */
@@ -67,13 +107,19 @@ public final class OpenLog implements SizeLimit.Counted {
         /** Decides whether corruption that maintenance has found fails the log. */
         boolean mustFail(OpenLog log, CorruptLogException corruption);
 
+        /** The log has been closed or abandoned. The caller does not hold the flush lock. */
         void closed(OpenLog log);
     }
 
+    /** What does not change while the log is open, such as its partition, its directory and its store. */
     private final LogContext context;
+    /** Whether the log has failed or is closed. It also has the flush lock. */
     private final LogStatus status;
+    /** The current view of the segments, with the start and the end of the log. */
     private final LogSegments segments;
+    /** The flushed offset, and the bounds file, in which a log other than a replica records what it must contain. */
     private final FlushPoint flushPoint;
+
     private final LogSettings settings;
     private final Listener listener;
     private final SegmentRemoval removal;
@@ -81,7 +127,9 @@ public final class OpenLog implements SizeLimit.Counted {
     private final LogOwners owners;
     private final RecoveryReport recoveryReport;
     private final LogReader reader;
+    /** Tells whether a read would have to wait for the disk, and loads its pages. */
     private final ReadPages pages;
+
     private final ActiveSegment active;
     private final WriterGuard ownership;
     private final LogAppender appender;
@@ -93,10 +141,12 @@ public final class OpenLog implements SizeLimit.Counted {
     private final ClosedSegments closedSegments;
     private final LogCleaner cleaner;
     private final StoredSettings storedSettings;
-    /** Held while the log closes, so that a second close waits. Taken before the locks of the writer and of flushes. */
+    /** Held while the log closes, so that a second close returns only when the first has finished. */
     private final Mutex closeLock = new Mutex();
 
+    /** The application's {@code Log}. It is an {@code Object}, because this package does not depend on that class. */
     private final AtomicReference<@Nullable Object> handle = new AtomicReference<>();
+
     private volatile @Nullable Archive archive;
 
     /** Whether a close has released everything. Guarded by {@code closeLock}. */
@@ -105,8 +155,11 @@ public final class OpenLog implements SizeLimit.Counted {
     /** Whether any thread may append. A change then wakes maintenance, which also knows the deadlines. */
     private final boolean isShared;
 
+    /** Whether maintenance has tried to write the {@link FailureMarker}. */
     private boolean isMarked;
+    /** Whether {@link #reportFailure} has logged the failure. Used only by the store's job that calls listeners. */
     private boolean isReported;
+    /** Maintenance skips this log until then, after it has found no free file descriptor. */
     private long retryAtMs = Long.MIN_VALUE;
 
     public OpenLog(LogOwners owners, RecoveredLog recovered, boolean isShared, Listener listener) {
@@ -259,34 +312,49 @@ public final class OpenLog implements SizeLimit.Counted {
      * Truncates the log and returns its new end. Owner thread only.
      *
      * @param isFull whether to remove all records and continue at the offset
-     * @param afterwards runs before an offset can be reused
+     * @param afterwards lowers the stored positions of readers to the new end. It runs before any append can reuse an
+     *     offset, or a reader with position 100 would skip the new records from 60 to 99 after a truncation to 60
      */
     public long truncate(long offset, boolean isFull, Runnable afterwards) {
+        // Archived records must not be truncated, and until the archive has replied, all records of earlier runs count
+        // as archived. If the log was opened with 100 records and the archive has 50, a truncation to 80 would be
+        // rejected without this wait. No lock is held, because the reply is recorded under the flush lock.
         if (archive != null && offset < segments.recoveredEnd()) {
             archive.awaitFirstReply();
         }
         return ownership.call(() -> {
             Headroom.requireStack();
             status.requireWritable();
+            // A truncation changes files by name, so it must stop if another program has replaced the active segment.
             active.fileCheck().requireActive();
+            // Buffered batches have offsets but are not in the view yet, so the truncation would not see them.
             appender.settle();
             final long end;
+            // The uploader claims records under this lock, so it cannot do so between the check and the truncation.
             synchronized (status.flushLock()) {
                 segments.remote()
                         .requireTruncatable(offset, isFull, segments.view().endOffset());
                 end = isFull ? truncation.restartAt(offset) : truncation.truncateTo(offset);
             }
             afterwards.run();
-            // A copy finds its current segments by the bounds file, and no flush may follow. If this write is torn, the
-            // positions count as flushed, so they are lowered first.
+            // A copy of the directory tells current segments from stale ones by the bounds file. It is written now,
+            // because no flush may follow that would write it. This must come after the positions are lowered. If a
+            // power failure tears the write, the next open takes the highest position as the flushed offset. With a
+            // position of 100 and a log end of 60, it would reject the log for missing records.
             owners().flushPoint().bounds().store();
             context.callbacks().sizeLimit().invalidate();
             return end;
         });
     }
 
-    /** Runs an action unless the log is closed, and delays a close until it is done. */
+    /**
+     * Runs an action, and delays a close until it is done. A caller uses this to register something that the close must
+     * end, such as a failure listener, which would otherwise remain if it were added just after the close.
+     *
+     * @throws IllegalStateException if the log is closed
+     */
     public void whileOpen(Runnable action) {
+        // A stack overflow inside the Mutex could leave it held, and the log could then never be closed.
         Headroom.requireStack();
         try (Mutex unused = closeLock.enter()) {
             status.requireOpen();
@@ -294,7 +362,11 @@ public final class OpenLog implements SizeLimit.Counted {
         }
     }
 
-    /** Checks, if that is due, that the log still has its files, with a limit on the closed segments to look at. */
+    /**
+     * Checks, if that is due, that no other program has deleted or replaced the log's files. Writes and fsyncs of an
+     * open file succeed even then, so appends would not notice. One call looks at no more than
+     * {@code closedSegmentsMax} closed segments, and the next one continues after them.
+     */
     public void checkFiles(long nowMs, int closedSegmentsMax) {
         final LogFileCheck files = active.fileCheck();
         if (!files.pollDue(nowMs) || !status.isUsable()) {
@@ -309,6 +381,8 @@ public final class OpenLog implements SizeLimit.Counted {
 
     /** One cycle of maintenance. Returns the number of work items. */
     public int maintain(long nowMs) throws IOException {
+        // After a failed fsync, the kernel may count unwritten pages as clean. The marker makes the next open write
+        // them again. It is written here as well as at the close, because the process may be killed before any close.
         if (status.isFailed() && !isMarked) {
             status.recordFailure();
             FailureMarker.write(context.files());
@@ -330,6 +404,8 @@ public final class OpenLog implements SizeLimit.Counted {
             }
             final int work = flusher.maintain(nowMs) + cleaner.storeInheritedRemoval(false);
             snapshots.writeNeeded(flushedOffset());
+            // A large store checks a log in the next cycle only if this flag is set, and otherwise once a second.
+            // Appends set it, but a scheduled deletion or a timed flush must also proceed when no append follows.
             if (work > 0
                     || retention.hasScheduled()
                     || (isShared ? flusher.flushDueMs() <= nowMs + FLUSH_NEAR_MS : hasFlushPolicy())) {
@@ -337,6 +413,7 @@ public final class OpenLog implements SizeLimit.Counted {
             }
             return work;
         } catch (final IOException | StorageException e) {
+            // The caller fails the log for any exception. A lack of descriptors loses no data, so it is only retried.
             if (!NoDescriptorException.explains(e)) {
                 throw e;
             }
@@ -345,25 +422,32 @@ public final class OpenLog implements SizeLimit.Counted {
         }
     }
 
-    /** Such a log is checked in every cycle, so that no flush is late. */
+    /** Whether the log flushes by record count or by time. Unless it is shared, it is then checked in every cycle. */
     private boolean hasFlushPolicy() {
         final LogConfig config = settings.config();
         return config.flushRecords() != LogConfig.UNLIMITED
                 || !config.flushInterval().equals(LogConfig.FOREVER);
     }
 
-    /** Fails the log, unless memory was short: a step that cannot be repeated has then failed the log itself. */
+    /**
+     * Fails the log for an error in maintenance, unless the error is only a lack of memory. Maintenance repeats its
+     * work after that, and a step that cannot be repeated has already failed the log itself.
+     */
     public void fail(Throwable cause) {
         if (cause instanceof IOException || !Runner.isOutOfMemory(cause)) {
             try {
                 status.failInBackground("maintenance failed", cause);
             } finally {
+                // The call above allocates, so it can throw. This one fails the log without allocating.
                 status.abortInBackground(cause);
             }
         }
     }
 
-    /** If the log has failed, writes the cause to the platform logger, once. */
+    /**
+     * If the log has failed, writes the cause to the platform logger, once. While the heap is full it leaves that to a
+     * later call, because the only report could be lost to an {@link OutOfMemoryError}.
+     */
     public void reportFailure() {
         if (isReported || !status.isFailed() || !Headroom.hasHeap()) {
             return;
@@ -392,6 +476,8 @@ public final class OpenLog implements SizeLimit.Counted {
 
     /** Unmaps and closes the active segment, or asks the owner thread to if there is one. Blocks on fsync. */
     public int park() {
+        // The owner may serve the request much later. If the log then has unflushed records beyond this end, it is no
+        // longer idle and stays mapped.
         final long endOffset = segments.view().endOffset();
         flusher.flushBeforeParking();
         final int work = writes.park(endOffset);
@@ -409,7 +495,7 @@ public final class OpenLog implements SizeLimit.Counted {
         flusher.flush();
         try {
             maintain(context.storeClock().nowMs());
-            // Only sealed segments are compacted.
+            // Compaction reads only sealed segments, so it would otherwise leave out the one that was just rolled.
             backgroundFlush.sealRolled();
             context.cleanup().run(context.files().directory());
         } catch (final NoDescriptorException e) {
@@ -422,7 +508,10 @@ public final class OpenLog implements SizeLimit.Counted {
         cleaner.compactTo(endOffset, memoryBytes);
     }
 
-    /** Whether the caller is a callback of its own close, which cannot be waited for. */
+    /**
+     * Whether the caller is inside this log's close, as a callback that the close runs is. The lock is reentrant, so a
+     * second close from there would not wait, but would begin again in the middle of the first.
+     */
     public boolean isClosingThread() {
         return closeLock.isHeldByCaller();
     }
@@ -437,6 +526,8 @@ public final class OpenLog implements SizeLimit.Counted {
                 return;
             }
             final Optional<StorageException> problem = release(() -> Optional.ofNullable(finish()));
+            // This is set only now, so that the next call finishes a close that an Error has interrupted. It is set
+            // before the problem is thrown, because the files are released in that case too.
             isReleased = true;
             if (problem.isPresent()) {
                 throw problem.get();
@@ -447,9 +538,11 @@ public final class OpenLog implements SizeLimit.Counted {
     /** Stops the archive, waits for the owner, runs the last step under the flush lock, and announces the close. */
     private <T> T release(Supplier<T> lastStep) {
         if (archive != null) {
+            // This waits for the archive's current step, which may need the flush lock, so it must precede the locks.
             archive.stop();
         }
         try {
+            // The last step unmaps the active segment, so an append that is still in progress would crash the JVM.
             return ownership.close(() -> {
                 synchronized (status.flushLock()) {
                     return lastStep.get();
@@ -460,6 +553,10 @@ public final class OpenLog implements SizeLimit.Counted {
         }
     }
 
+    /**
+     * Wakes the readers that wait at the log end and the callers that wait for a flush, and tells the store. The caller
+     * must not hold the flush lock, because this may wait for their callbacks.
+     */
     private void announceClosed() {
         status.signal().published();
         try {
@@ -476,10 +573,12 @@ public final class OpenLog implements SizeLimit.Counted {
      * @return what went wrong; null when nothing did
      */
     private @Nullable StorageException finish() {
-        // It is closed already if an Error interrupted an earlier call.
+        // The log is closed already if an Error interrupted an earlier call. That call may have released some of the
+        // files, so this one writes nothing and only releases the rest.
         final boolean isRepeated = status.isClosed();
         status.markClosed();
         StorageException problem = isRepeated ? null : makeDurable();
+        // The store must know of a failure, also of one in this close, before it decides whether its stop was clean.
         status.recordFailure();
         try {
             retireAll();
@@ -489,11 +588,18 @@ public final class OpenLog implements SizeLimit.Counted {
         return problem;
     }
 
+    /**
+     * Writes and flushes all that the log has, or writes the failure marker if it has failed. Returns the error that
+     * the close must throw, or null.
+     */
     private @Nullable StorageException makeDurable() {
         try {
             final boolean hadFailed = status.isFailed();
+            // If the directory or the active segment was replaced, the fsyncs below would succeed for files that the
+            // next open does not find. This fails the log instead.
             active.fileCheck().checkAtClose();
             if (!status.isFailed()) {
+                // Buffered batches must reach the file before the flush below.
                 appender.settle();
                 snapshots.writePending();
                 flusher.finish();
@@ -502,13 +608,17 @@ public final class OpenLog implements SizeLimit.Counted {
                 cleaner.storeInheritedRemoval(true);
                 storedSettings.finish();
                 segments.remote().recordClose();
+                // This records a clean close and the size of the segments, so it must follow their flush.
                 flushPoint.bounds().closed(segments.view());
-                // The close stays clean, so that the next open also finds that the log has shrunk.
+                // A missing segment is reported without failing the log. The close then stays clean and records the
+                // full size, from which the next open also finds that the log has shrunk.
                 final Segment gone =
                         active.fileCheck().findMissing(segments.view().segmentCount());
                 return gone == null ? null : LogFileCheck.missing(gone);
             } else {
                 FailureMarker.write(context.files());
+                // The close throws for a failure that it has found itself. It throws for an earlier one only if no call
+                // has reported it, and a standalone log, which has no other copy, may have lost records.
                 final boolean mayHaveLost =
                         active.fileCheck().hasFoundLoss() || appender.end() > flushPoint.flushedOffset();
                 return !hadFailed || (context.isStandalone() && mayHaveLost) ? status.unreportedFailure() : null;
@@ -545,18 +655,22 @@ public final class OpenLog implements SizeLimit.Counted {
 
     /** Releases all mappings and files; leases remain valid. */
     private void retireAll() throws IOException {
+        // While appends are held, a flush on another thread would write them to the files that are closed below.
         appender.abandon();
+        // An error may have left segments that are out of the view but still mapped. The loop below would miss them.
         removal.retireExpired();
         active.fileCheck().end();
         flushPoint.bounds().closeFile();
         final SegmentWriter writer = active.writer();
         if (writer != null) {
+            // This stops preallocation, which touches the mapping, and releases a mapping that was made in advance.
             writer.abandon();
         }
         final LogView view = segments.view();
         for (int i = 0; i < view.segmentCount(); i++) {
             final Segment segment = view.segment(i);
-            // This process may reopen and truncate the log while leases are still held.
+            // This process may reopen and truncate the log while a reader still has a lease from this open. The store
+            // keeps those leases by file name, so that the file is not trimmed while that reader uses it.
             context.cleanup().leased(segment.path(), segment.retire());
         }
     }
