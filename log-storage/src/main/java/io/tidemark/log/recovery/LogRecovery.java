@@ -23,10 +23,37 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recovers a log directory. After a clean shutdown only the headers after the last index entry are read. Otherwise a
- * {@link TailScan} finds the end; the log is truncated and flushed there, and later segments are removed from last to
- * first. The caller runs {@link #findSegments}, {@link #check} and {@link #open}, with its own checks in between. No
- * batch is removed before the last step. Single use, one thread.
+ * Finds where the log in a directory ends, removes what a crash has left behind that end, and opens the segments. It
+ * cuts only a <i>torn tail</i>: invalid bytes that the last stop can explain. For other corruption it throws. Single
+ * use, one thread.
+ *
+ * <p>The {@link LogEvidence} says how the log stopped, and has two offsets. The <i>recovery point</i> is a checkpoint
+ * of what was flushed, and decides where a scan starts. The <i>flushed offset</i> is the highest offset that any file
+ * proves to have been flushed, so it may be higher. No crash explains a loss below it. A <i>live copy</i> is a
+ * directory that a tool such as rsync copied while its log was running, and may lack flushed records at both ends.
+ *
+ * <p>The caller runs these steps in order. The first three remove no batch that belongs to the log, so a log that they
+ * reject can still be restored or salvaged.
+ *
+ * <ol>
+ * <li>{@link #findSegments} completes an interrupted salvage, compaction or truncation, and lists the segments.
+ * <li>{@link #check} finds the end. After a clean close it reads only the last batch headers. Otherwise a
+ *     {@link TailScan} validates the batches from the segment with the recovery point on.
+ * <li>{@link #requireFlushedRecords} and {@link #keepCutBytes} protect a log that has no other copy. A replica skips
+ *     them, because it can fetch from its leader what it has lost.
+ * <li>{@link #open} trims the segment in which the log ends, deletes the later ones, fsyncs the directory, and restores
+ *     the leader epochs.
+ * </ol>
+ *
+ * <p><b>Example.</b> A log has the segments 0, 100 and 200, and is flushed up to its recovery point of 120 when the
+ * power fails. The disk has written segment 200, but not the page with the batch at offset 150. Step 2 trusts segment
+ * 0, scans segment 100, and stops at 150. That is a torn tail, because a power failure can lose any unflushed page.
+ * Step 3 saves the bytes from there on. Step 4 trims segment 100, and deletes segment 200 although its batches are
+ * intact, because the log would otherwise have a hole. The log opens with the end 150 and the flushed offset 120.
+ *
+ * <p>If the invalid batch were at 110, step 2 would throw, because that batch was flushed. It would also throw for a
+ * corrupt batch at 150 if only the process had been killed: the page cache survives a kill, so only the last write can
+ * be incomplete, and segment 200 shows that this was not the last one.
  */
 public final class LogRecovery {
     private final SegmentDirectory logDir;
@@ -40,13 +67,17 @@ public final class LogRecovery {
     private final EpochHistory history;
     private final @Nullable LiveCopy copy;
     private final List<FoundSegment> found = new ArrayList<>();
-    /** Null if the log is as it was closed. */
+    /** Null until {@link #check}, and afterwards if the log is as it was closed or has no segment. */
     private @Nullable TailScan scan;
 
+    /** The index in {@code found} of the segment at which the scan began. */
     private int firstScanned;
+    /** The index in {@code found} of the segment in which the scan ended. {@link #open} deletes the later ones. */
     private int lastScanned;
 
+    /** The view that {@link #open} has created, so that it can release its mappings after a failure. */
     private @Nullable LogView begun;
+
     private long endOffset;
 
     public LogRecovery(SegmentDirectory logDir, DeferredFileCleanup cleanup, LogEvidence evidence) {
@@ -72,9 +103,13 @@ public final class LogRecovery {
         if (found.isEmpty()) {
             return;
         }
+        // A log with a bounds file records a new start there before it deletes a segment. So if that start is 0 and the
+        // first segment is 100, a file was lost. Without this check, the log would silently start at 100.
         if (evidence.lacksStart(found.get(0).baseOffset)) {
             throw missing(startOffset, found.get(0).baseOffset);
         }
+        // The headers are enough only after a clean close. After a crash, a batch can have a valid header and torn
+        // records, which only the checksums of the scan reveal.
         if (lastStop == LastStop.CLEAN && findClosedEnd()) {
             return;
         }
@@ -84,6 +119,8 @@ public final class LogRecovery {
         lastScanned = tail.run(firstScanned);
         endOffset = tail.batchesEnd();
         if (copy != null) {
+            // Compaction may have removed a key's value at 40 because of a newer one at 120, during a copy that ends at
+            // 100. All batches of that copy are valid, but it has neither value.
             copy.requireEveryKey(found.subList(0, lastScanned + 1), endOffset);
         }
     }
@@ -93,7 +130,11 @@ public final class LogRecovery {
         return endOffset;
     }
 
-    /** Counts the flushed offsets behind the end, which a crash cannot explain. */
+    /**
+     * Counts the flushed offsets that are missing at the end, which a crash cannot explain. If the flushed offset is
+     * 120 and the log ends at 100, that is 20. Offsets below the log start were deleted on purpose, and do not count.
+     * Call it between {@link #check} and {@link #open}.
+     */
     public long lostOffsets() {
         // An empty last segment shows that the log had reached its base offset.
         final long end = scan == null ? endOffset : Math.max(endOffset, found.get(lastScanned).baseOffset);
@@ -112,12 +153,17 @@ public final class LogRecovery {
             requireFlushedEnd();
         }
         if (scan != null) {
+            // No checksum covers a batch's leader epoch. If corruption turns the epochs 5, 5, 5 into 5, 7, 5, the scan
+            // ends before the third batch, although that one is intact. The only copy of a log must not lose it.
             scan.requireNoRaisedEpoch();
             probeUnscanned(firstScanned);
         }
     }
 
-    /** Saves what {@link #open} will cut off. */
+    /**
+     * Copies what {@link #open} will cut off to a separate file. After a power failure, a torn tail cannot always be
+     * told from corruption in the records that were flushed last, so an operator may still need these bytes.
+     */
     public void keepCutBytes() throws IOException {
         if (scan != null) {
             files.deleteLeftOvers();
@@ -135,7 +181,8 @@ public final class LogRecovery {
             return log;
         } finally {
             if (!isOpen && begun != null) {
-                // Release the segments that were mapped to verify the epochs.
+                // Verifying the epochs maps segments. The caller gets no view to release, so each failed attempt to
+                // open the log would leak those mappings.
                 begun.retire();
             }
         }
@@ -161,14 +208,19 @@ public final class LogRecovery {
                 + fromOffset + ", nextOffset=" + nextOffset);
     }
 
-    /** Completes interrupted work, and returns the bytes of the segments. */
+    /**
+     * Lists the segments, completes an interrupted salvage, compaction or truncation, and returns the bytes of the
+     * segments. The caller compares them with the size at the last clean close, to notice a lost file.
+     */
     public long findSegments() throws IOException {
         for (final Path log : files.segmentFiles(null)) {
             found.add(new FoundSegment(logDir, log));
         }
         for (int i = 0; i < found.size(); i++) {
             final FoundSegment segment = found.get(i);
-            // This process may still have to trim the file. Its marker schedules that again below.
+            // If this process had the log open before, maintenance may still have to trim the file and delete its
+            // truncation marker. If it did so between the two reads below, recovery would see the old size and no
+            // marker, and would keep truncated batches. The marker schedules the trim again below.
             cleanup.cancel(segment.path);
             final long size = fileSystem.sizeOf(segment.path);
             if (size > Integer.MAX_VALUE) {
@@ -176,9 +228,13 @@ public final class LogRecovery {
                         "segment file is larger than any segment: file=" + segment.path + ", sizeBytes=" + size);
             }
             segment.size = (int) size;
+            // A truncation from 180 to 150 leaves the removed batches in the file until no reader uses them. Their
+            // checksums are valid, so only the marker shows that they are no longer part of the log.
             final TruncationMarker mark = TruncationMarker.read(fileSystem, segment.markPath());
             if (mark != null) {
                 final long nextBase = i + 1 < found.size() ? found.get(i + 1).baseOffset : Long.MAX_VALUE;
+                // A marker can also be left from an older copy of the directory. If it says 150, and this segment has
+                // since been flushed up to 180, applying it would destroy 30 records.
                 if (evidence.isStale(mark, size, nextBase)) {
                     throw new UnadvisedCorruption("truncation marker would remove flushed records: file="
                             + segment.markPath() + ", endOffset=" + mark.endOffset() + ", expectedBytes="
@@ -191,12 +247,16 @@ public final class LogRecovery {
         return found.stream().mapToLong(segment -> segment.size).sum();
     }
 
-    /** Trusts sizes and reads the last headers. Returns false if they do not fit. */
+    /**
+     * Finds the end of a cleanly closed log from the headers after the last index entry, and trusts the sizes of the
+     * files. Returns false if the headers do not confirm the end, in which case the caller scans the log.
+     */
     private boolean findClosedEnd() throws IOException {
         final FoundSegment active = found.get(found.size() - 1);
         active.load();
         if (!findEnd(active, active.lastEntry())) {
-            // A bad index entry does not imply that the batches are corrupt.
+            // Index files are not fsynced, so the entry may be wrong although the batches are intact. If the headers
+            // fit from the start of the segment, only the index is rebuilt.
             if (!findEnd(active, OffsetIndex.NO_ENTRY)) {
                 return false;
             }
@@ -208,6 +268,8 @@ public final class LogRecovery {
     private RecoveredLog openCleanly() throws IOException {
         final RecoveryReport report = reportOfEnd();
         final LogView view = view(true);
+        // Even after a clean close the epoch file may be missing or out of date, as when the disk was full. It is used
+        // only if the batches at each epoch boundary agree, because replicas find where they diverge by these epochs.
         final LeaderEpochs stored = history.load();
         if (stored != null) {
             final LeaderEpochs epochs = stored.truncatedTo(view.endOffset()).startingAt(view.startOffset());
@@ -236,7 +298,9 @@ public final class LogRecovery {
                 first = false;
                 endOffset = scanner.lastOffset() + 1;
             }
-            // The recovery point is the end of a closed log. Only the last batch's checksum covers its offset count.
+            // No checksum is verified here, and no batch follows the last one to contradict its offsets. One wrong bit
+            // could move the end from 200 to 264. A close flushes everything, so the end must equal the flushed offset.
+            // If that is unknown or the segment is empty, offsets without a gap have to suffice.
             final boolean isConfirmed = endOffset == evidence.flushedOffset()
                     || (!hasGap && (evidence.flushedOffset() == 0 || last.size == 0));
             return scanner.position() == last.size && isConfirmed;
@@ -247,12 +311,19 @@ public final class LogRecovery {
         final Segment[] segments = new Segment[found.size()];
         for (int i = 0; i < segments.length; i++) {
             final FoundSegment each = found.get(i);
+            // A flush skips sealed segments. A scanned segment may be only in the page cache, so it stays unsealed
+            // until a flush has fsynced it and its indexes are written.
             final boolean sealed = i < segments.length - 1 && (closedAreSealed || !each.isScanned());
             segments[i] = new Segment(logDir, each.baseOffset, each.size, each.index, each.times, sealed);
+            // If an fsync failed in the earlier process, the page cache may show bytes that the disk lacks, and that no
+            // later fsync would write. The segment therefore writes them again before its first fsync. After a machine
+            // failure, all that the scan has read came from the disk.
             if (lastStop == LastStop.PROCESS_ENDED && !sealed) {
                 segments[i].doubt(each.doubtFrom, each.size);
             }
         }
+        // The recorded start can be below the first segment, because on a full disk segments are deleted before the
+        // checkpoint. It can also be above the end. The caller then empties the log and continues at that start.
         final long start = Math.max(segments[0].baseOffset(), Math.min(startOffset, endOffset));
         final LogView view = new LogView(segments, 0, start, endOffset);
         begun = view;
@@ -264,16 +335,19 @@ public final class LogRecovery {
             return copy.firstToScan(found);
         }
         int first = 0;
-        // A segment's trim becomes durable only with the first flush of its successor, so it is also scanned when the
-        // recovery point equals the successor's base offset.
+        // The comparison is strict on purpose. A roll at offset 200 trims the preallocated zeros off segment 100, but
+        // that trim becomes durable only with a later flush. So with a recovery point of 200, a power failure can bring
+        // the zeros back. Unless segment 100 is scanned, they count as its content, and a read of them fails.
         while (first < found.size() - 1 && found.get(first + 1).baseOffset < recoveryPoint) {
             first++;
         }
         return first;
     }
 
+    /** Removes all that lies behind the end that the scan has found, and opens the rest. */
     private RecoveredLog recover(TailScan scan) throws IOException {
         final long scanStart = found.get(firstScanned).baseOffset;
+        // This must be counted before the list of segments and the end change below.
         final long lost = lostOffsets();
         files.deleteLeftOvers();
         final int count = found.size();
@@ -289,21 +363,31 @@ public final class LogRecovery {
         drop(lastScanned + 1);
         dropEmptyEnd();
         final int dropped = count - found.size();
-        // The original deleted these during the copy, so some of them may be missing.
+        // These segments of a live copy are wholly below the log start. The original deleted them during the copy, so
+        // the copy may have only some of them, with gaps in between.
         for (int deleted = copy == null ? 0 : copy.firstOfLog(found); deleted > 0; deleted--) {
             found.remove(0).delete();
         }
+        // If an empty last segment was kept, the log continues at its base offset.
         endOffset = Math.max(endOffset, found.get(found.size() - 1).baseOffset);
+        // This also makes the names of the segments durable that a killed process has created. The caller relies on
+        // that, and does not fsync the directory again for a replica that has lost nothing.
         fileSystem.syncDirectory(logDir.directory());
         final LogView view = view(false);
         final LeaderEpochs epochs = epochsAfterScan(view, scan.epochs(), scanStart);
         final RecoveryReport report = new RecoveryReport(true, scan.scannedBytes(), cutBytes, dropped, lost);
-        // Tools do not fsync their copies.
+        // A valid batch is not always a durable one, because the scan may have read it from the page cache. If the end
+        // counted as flushed, no flush would fsync the batches above the recovery point. The recovery point of a live
+        // copy describes the original, and tools do not fsync their copies, so all that was scanned is unflushed.
         final long flushed = copy != null ? scanStart : Math.min(recoveryPoint, view.endOffset());
         return new RecoveredLog(view, epochs, false, flushed, report);
     }
 
-    /** Reads the batches that verify the epochs below the scan, so that corruption there is found before any cut. */
+    /**
+     * Reads the batches that verify the epochs below the scan. {@link #open} reads them too, but only after it has cut
+     * the log. Reading them here makes a corrupt header among them throw before any batch is removed. Epochs that
+     * merely differ are no error, because the open rebuilds them.
+     */
     private void probeUnscanned(int count) {
         final long end = found.get(count).baseOffset;
         final long start = Math.max(found.get(0).baseOffset, startOffset);
@@ -327,7 +411,10 @@ public final class LogRecovery {
         }
     }
 
-    /** Merges the stored epochs of the unscanned part with those found by the scan. */
+    /**
+     * Merges the stored epochs of the unscanned part with those found by the scan. From {@code scanStart} on, the file
+     * does not count: it may lack the latest epochs, or have some whose batches the crash has lost.
+     */
     private LeaderEpochs epochsAfterScan(LogView view, LeaderEpochs scannedEpochs, long scanStart) throws IOException {
         final LeaderEpochs stored = history.load();
         LeaderEpochs epochs = stored == null ? LeaderEpochs.EMPTY : stored.truncatedTo(scanStart);
@@ -338,6 +425,11 @@ public final class LogRecovery {
         return history.matchesLog(view, epochs) ? epochs : history.rebuild(view);
     }
 
+    /**
+     * Deletes the segments from an index on, from last to first and each durably before the next. If segment 200 were
+     * gone and segment 300 survived another crash, the next recovery could take the hole for a legal gap in the
+     * offsets.
+     */
     private void drop(int from) throws IOException {
         while (found.size() > from) {
             final FoundSegment last = found.remove(found.size() - 1);
@@ -346,11 +438,16 @@ public final class LogRecovery {
         }
     }
 
-    /** Drops a final segment that was created for a batch that was never written. */
+    /**
+     * Deletes empty segments at the end that start above the last batch. A roll creates its file before the batches are
+     * written, so a crash can leave an empty segment 200 behind batches that end at 180. If it stayed, the log would
+     * continue at 200, with a gap that looks like a lost file.
+     */
     private void dropEmptyEnd() throws IOException {
         while (found.size() > 1) {
             final FoundSegment last = found.get(found.size() - 1);
-            // Dropping a segment that flushed records had reached would let their offsets be reused.
+            // If a standalone log had flushed up to 200, readers may have seen the offsets below. The segment then
+            // stays, so that they are not given to other records. A replica has no such limit.
             final boolean wasReached = last.baseOffset <= evidence.reservedEnd();
             if (last.size > 0 || last.baseOffset <= endOffset || wasReached) {
                 return;
