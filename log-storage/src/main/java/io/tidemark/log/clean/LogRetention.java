@@ -383,8 +383,15 @@ public final class LogRetention {
     }
 
     /**
-     * Records a start before anything is deleted for it, so that a full disk changes nothing. A standalone log whose
-     * reserve is used up deletes whole segments first, as retention does.
+     * Durably records a new log start for {@link #deleteBefore}, before anything is deleted for it. If the checkpoint
+     * finds no space, the call throws and the local segments stay, with one exception. A standalone log deletes the
+     * segments that are wholly below the offset, and then writes the checkpoint again at once. With the segments 0, 100
+     * and 200 and an offset of 250, it deletes the first two. Its bounds file, which is overwritten in place, records
+     * the start 200 before that. If the checkpoint fails again, the call throws, and the start stays at 200.
+     *
+     * <p>{@code StoreRetention.deleteWholeSegments} is the same fallback for {@linkplain #schedule scheduled}
+     * deletions, and leaves the checkpoint to a later cycle. That is not possible here: the caller must get a durable
+     * start or an exception before the call returns, and a standalone log may have no maintenance.
      */
     private void checkpointStart(long offset) throws IOException {
         try {

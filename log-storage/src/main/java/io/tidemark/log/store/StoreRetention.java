@@ -350,8 +350,16 @@ public final class StoreRetention {
     }
 
     /**
-     * Frees space for the checkpoint of the scheduled starts. Each log start stays below the requested one, so that the
-     * request stays scheduled, and its client waits until the checkpoint has it. R36 has the limit for lower requests.
+     * Frees space when the checkpoint of the scheduled log starts does not fit. It deletes whole segments, raises each
+     * start only in memory, and leaves the checkpoint to a later cycle. Each start stays below the requested one: with
+     * the segments 0, 100 and 200 and a request for 200, only segment 0 is deleted. The request therefore stays
+     * scheduled, and its client waits until the checkpoint has it. After a crash before the checkpoint, the deletion
+     * counts as an eviction, which other replicas do not follow. R36 has the resulting limit for requests of a lower
+     * start.
+     *
+     * <p>{@code LogRetention.checkpointStart} is the same fallback for a standalone log's direct call, and writes the
+     * checkpoint again at once, because its caller must get a durable start or an exception. This method serves the
+     * replicas of a broker too. They have no bounds file to record a start in, and their requests can wait.
      */
     private int deleteWholeSegments() {
         final Map<OpenLog, LogStartChange> requests = new LinkedHashMap<>(due);
