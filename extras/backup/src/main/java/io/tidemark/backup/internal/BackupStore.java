@@ -80,12 +80,29 @@ public final class BackupStore implements AutoCloseable {
                 return;
             }
             if (createsLocation) {
+                final boolean isNew = StoreLocation.isDirectory(location) && !Files.exists(Path.of(location, CLUSTERS));
                 root.replace(key, null, entryOf(clusterId));
+                if (isNew && isOnRootFileSystem(Path.of(location))) {
+                    LOG.warn(
+                            "a new backup was created on the root file system: location={}; if a share belongs there,"
+                                    + " stop the backup, delete what it has written, and mount the share",
+                            location);
+                }
             } else {
                 putEntry(clusterId);
             }
         } catch (IOException e) {
             throw failed("written", e);
+        }
+    }
+
+    /** Leaves out the temporary directory, which tests and trials use, and where nobody expects a share. */
+    private static boolean isOnRootFileSystem(Path directory) {
+        try {
+            return !directory.startsWith(Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath())
+                    && Files.getFileStore(directory).equals(Files.getFileStore(Path.of("/")));
+        } catch (IOException unknown) {
+            return false;
         }
     }
 
