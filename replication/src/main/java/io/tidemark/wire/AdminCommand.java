@@ -11,7 +11,8 @@ import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable content of an AdminRequest. docs/internals/protocol.md lists the fields that each operation uses.
+ * The immutable content of an AdminRequest. docs/internals/protocol/metadata.md#admin-operations lists the fields that
+ * each operation uses.
  *
  * @param operation the code of an {@link AdminOperation}
  * @param timeoutMs the controller's time limit

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks I-16: a request with the wrong leader epoch or a superseded incarnation does not change the partition. Parses
- * messages independently, following docs/internals/protocol.md, and reports each fetch to the oracle.
+ * messages independently, following docs/internals/protocol/messages.md, and reports each fetch to the oracle.
  */
 final class StaleRequests {
     /** Seeds rarely reach this; {@link IsrScenarios} does. */
