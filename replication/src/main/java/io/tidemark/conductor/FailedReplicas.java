@@ -96,7 +96,7 @@ final class FailedReplicas {
         return count;
     }
 
-    /** Returns the state that must be stored before the log may be reopened; empty if there is none. */
+    /** Returns the state that must be stored before the log may be reopened; empty if there is none (R7e). */
     private Optional<PartitionState> nextState(StoredPartition partition) {
         PartitionState state = partition.state();
         Fault fault = roles.faultOf(partition.id());

@@ -123,7 +123,10 @@ final class Incarnations implements BrokerSession.Events, MoveParticipant.Events
         metadata.close();
     }
 
-    /** A live move would take the resumed registration for one whose lease depends on the target too (R21). */
+    /**
+     * Returns whether the incarnation may continue after an outage (R10c). A live move would take the resumed
+     * registration for one whose lease depends on the target too (R21).
+     */
     @Override
     public boolean mayResume() {
         boolean mustEnd = context.stores().isJoined() || context.observer().reportsLeaderships();

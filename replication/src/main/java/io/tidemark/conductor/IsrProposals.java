@@ -154,6 +154,7 @@ final class IsrProposals {
         return open.size();
     }
 
+    /** A write that adds a follower requires that it is still RUNNING under the proposed incarnation (R5). */
     private void attempt(Proposal proposal) {
         Replica joiner = proposal.joiner();
         if (joiner == null) {

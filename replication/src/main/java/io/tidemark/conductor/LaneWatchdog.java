@@ -46,7 +46,7 @@ final class LaneWatchdog {
         }
     }
 
-    /** Ticks the session, or ends it during a stall. Must be called many times per session timeout. */
+    /** Ticks the session, or ends it during a stall (R10). Must be called many times per session timeout. */
     int tick(BrokerSession session, long nowNs) {
         String stalled = findStalled(nowNs);
         String unwritable = disk.writeProblem();

@@ -72,7 +72,7 @@ final class DeadProcesses {
         }
     }
 
-    /** Returns whether the partition's leader has two witnesses, one of them in the stored ISR. */
+    /** Returns whether the partition's leader has two witnesses, one of them in the stored ISR (R13). */
     boolean isProven(PartitionState state) {
         Replica leader = state.leader();
         Death death = deaths.get(leader.broker());

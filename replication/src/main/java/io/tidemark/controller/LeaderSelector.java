@@ -45,7 +45,7 @@ public final class LeaderSelector {
 
     private LeaderSelector() {}
 
-    /** Replaces a leader that is no longer registered. */
+    /** Replaces a leader that is no longer registered, even if its broker has a later incarnation (R6). */
     public static Optional<PartitionState> afterBrokerChange(
             PartitionState state, Map<Integer, BrokerRegistration> brokers) {
         if (isAlive(state.leader(), brokers)) {
@@ -64,7 +64,7 @@ public final class LeaderSelector {
         return withinIsr(state, dead.without(brokers));
     }
 
-    /** Replaces a leader that is shutting down, and removes it from the ISR in the same write. */
+    /** Replaces a leader that is shutting down, and removes it from the ISR in the same write (R14). */
     static Optional<PartitionState> afterLeaderLeaves(
             PartitionState state, Map<Integer, BrokerRegistration> brokers, DeadProcesses dead) {
         BrokerRegistration leader = brokers.get(state.leader().broker());
@@ -75,7 +75,7 @@ public final class LeaderSelector {
 
     /**
      * Replaces a leader that a follower cannot reach, if the ISR is below its minimum and the follower can meet the
-     * minimum together with the replicas that it reaches.
+     * minimum together with the replicas that it reaches (R13b).
      *
      * @param reached the brokers to which the follower can connect, without itself and the leader
      */
@@ -101,7 +101,7 @@ public final class LeaderSelector {
         return Optional.empty();
     }
 
-    /** Elects the preferred replica if it is running and in sync, and no reassignment is in progress. */
+    /** Elects the preferred replica if it is running and in sync, and no reassignment is in progress (R16). */
     static Optional<PartitionState> preferred(PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         int broker = state.assignment().get(0);
         BrokerRegistration registration = liveBrokers.get(broker);
@@ -324,6 +324,7 @@ public final class LeaderSelector {
         return order;
     }
 
+    /** The broker must have lost nothing since the incarnation of its ISR or ELR entry (R7). */
     private static boolean isElectable(long entry, BrokerRegistration registration) {
         return entry >= registration.intactSince()
                 && entry <= registration.incarnation()

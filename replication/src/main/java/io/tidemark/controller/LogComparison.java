@@ -32,7 +32,7 @@ final class LogComparison {
     }
 
     /**
-     * Elects, without a loss, among the members of an FSYNCED partition that came back from a power failure. Each
+     * Elects, without a loss, among the members of an FSYNCED partition that came back from a power failure (R7). Each
      * should have every committed record, but a reverted disk looks the same, so all are compared first.
      */
     Optional<PartitionState> withoutLoss() {
@@ -51,8 +51,8 @@ final class LogComparison {
     }
 
     /**
-     * Elects, without a loss, the longest reported member once a majority of the replicas has reported. One member
-     * that has kept its fsynced data has every committed record; the others only guard against reverted disks.
+     * Elects, without a loss, the longest reported member once a majority of the replicas has reported (R7d). One
+     * member that has kept its fsynced data has every committed record; the others only guard against reverted disks.
      */
     Optional<PartitionState> byMajority() {
         return isMajorityAllowed()
@@ -122,8 +122,8 @@ final class LogComparison {
     }
 
     /**
-     * Returns whether every replica that may have the longest log has reported its end. A copy can be older than a
-     * replica that has since left the ISR, so all replicas count if a member is one.
+     * Returns whether every replica that may have the longest log has reported its end (R7b). A copy can be older than
+     * a replica that has since left the ISR, so all replicas count if a member is one.
      */
     boolean isComplete() {
         boolean hasCopy = !copies().isEmpty();

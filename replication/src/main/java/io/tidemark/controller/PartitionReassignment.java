@@ -31,7 +31,7 @@ import java.util.function.Function;
 final class PartitionReassignment {
     private PartitionReassignment() {}
 
-    /** Returns the final state of a reassignment, or empty if there is none or a target is not ready. */
+    /** Returns the final state of a reassignment, or empty if there is none or a target is not ready (R15). */
     static Optional<PartitionState> completed(PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         if (!state.isReassigning()) {
             return Optional.empty();

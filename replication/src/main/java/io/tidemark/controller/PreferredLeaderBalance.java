@@ -55,7 +55,7 @@ final class PreferredLeaderBalance {
         seen.removeAll(unresponsive);
     }
 
-    /** Returns the states to write. Each is valid independently of the others. */
+    /** Returns the states to write (R16). Each is valid independently of the others. */
     Map<PartitionId, PartitionState> plan(
             Map<PartitionId, PartitionState> states, Map<Integer, BrokerRegistration> liveBrokers) {
         Map<Integer, Integer> preferred = new LinkedHashMap<>();

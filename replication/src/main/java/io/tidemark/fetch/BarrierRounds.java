@@ -64,6 +64,7 @@ public final class BarrierRounds {
         return null;
     }
 
+    /** Only a confirmation by the incarnation of the ISR entry counts (R22). */
     private static boolean hasConfirmed(ServedPartition partition, Replica member, long round) {
         for (int i = 0; i < partition.entries.size(); i++) {
             FetchEntry entry = partition.entries.get(i);

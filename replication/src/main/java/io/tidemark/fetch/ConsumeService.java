@@ -326,7 +326,7 @@ public final class ConsumeService {
         }
     }
 
-    /** Returns false if the read must keep waiting. */
+    /** Returns false if the read must keep waiting. A leader that may be stale asks for a retry (R17a). */
     private boolean tryReply(ParkedConsume consume, Requester requester, ServedPartition partition, boolean expired) {
         PartitionLeader leader = partition.leader();
         if (leader == null && consume.allowsFollower) {
@@ -359,6 +359,7 @@ public final class ConsumeService {
                         : "; start the missing brokers, or lower the topic's min ISR if they are lost");
     }
 
+    /** Serves only below this follower's high watermark, and only while its leader confirms its log (R23). */
     private boolean tryReplyAsFollower(
             ParkedConsume consume, Requester requester, ServedPartition partition, boolean expired) {
         FollowedPartition followed = partition.followed();

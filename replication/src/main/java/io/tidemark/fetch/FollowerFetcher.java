@@ -69,7 +69,7 @@ public final class FollowerFetcher {
         moved.clear();
     }
 
-    /** Starts fetching from the local log end. */
+    /** Starts fetching from the local log end. Each epoch begins with a check for divergence (R9). */
     public void follow(FollowedPartition partition, int leaderBroker, int leaderEpoch, long nowNs) {
         BrokerRegistration registration = registrationOf(leaderBroker);
         int lane = registration == null ? 0 : laneOf(partition, registration);

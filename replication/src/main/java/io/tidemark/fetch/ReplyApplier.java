@@ -22,7 +22,7 @@ final class ReplyApplier {
         this.partitions = partitions;
     }
 
-    /** Returns whether it has left any batches to {@link #appendDeferred}. */
+    /** Skips the entries of other epochs (R9). Returns whether it has left any batches to {@link #appendDeferred}. */
     boolean apply(FetchReplyDecoder reply, Frame frame, boolean mayDefer) {
         boolean hasDeferred = false;
         long repliedId = reply.correlationId();

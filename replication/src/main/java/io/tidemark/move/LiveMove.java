@@ -191,7 +191,7 @@ public final class LiveMove {
         });
     }
 
-    /** Yields the revision of the freeze. */
+    /** Stops all writes to the source (R21), and yields the revision of the freeze. */
     private CompletableFuture<Long> freeze() {
         return source.get(MetadataKeys.CONTROLLER_EPOCH).thenCompose(epoch -> {
             sourceKeys = sourceKeys.with(MetadataKeys.CONTROLLER_EPOCH, epoch);

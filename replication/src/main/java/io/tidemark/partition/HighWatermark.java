@@ -17,7 +17,7 @@ final class HighWatermark {
     private long logStartOffset;
     private long logEndOffset;
 
-    /** Starts an epoch at the log end, keeping the local high watermark clamped to the log. */
+    /** Starts an epoch at the log end, keeping the local high watermark clamped to the log (R4). */
     void begin(long newLogStartOffset, long newLogEndOffset, long local) {
         checkLog(newLogStartOffset, newLogEndOffset);
         logStartOffset = newLogStartOffset;
@@ -62,7 +62,7 @@ final class HighWatermark {
         return logEndOffset;
     }
 
-    /** Returns the offset needed to join the ISR, which covers the commits of this and all earlier leaders. */
+    /** Returns the offset needed to join the ISR, which covers the commits of this and all earlier leaders (R5). */
     long joinOffset() {
         return Math.max(value, epochStartOffset);
     }

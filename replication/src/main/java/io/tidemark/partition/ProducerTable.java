@@ -96,8 +96,8 @@ public final class ProducerTable {
     }
 
     /**
-     * Classifies a batch before it is appended. For {@link Check#DUPLICATE}, sets {@link #duplicateBaseOffset()} and
-     * {@link #duplicateNextOffset()}; has no other effect.
+     * Classifies a batch before it is appended (R11). For {@link Check#DUPLICATE}, sets {@link #duplicateBaseOffset()}
+     * and {@link #duplicateNextOffset()}; has no other effect.
      */
     public Check check(long producerId, short epoch, int baseSequence, int recordCount) {
         if (producerId < 0) {

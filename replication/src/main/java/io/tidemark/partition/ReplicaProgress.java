@@ -156,7 +156,7 @@ final class ReplicaProgress {
 
     /**
      * Returns the acknowledged offset: {@link Long#MAX_VALUE} outside the maximal ISR, or -1 if the member's
-     * incarnation has not fetched in this epoch.
+     * incarnation has not fetched in this epoch (R1).
      */
     long acknowledged() {
         if (storedIncarnation < 0 && proposedIncarnation < 0) {
@@ -172,11 +172,12 @@ final class ReplicaProgress {
         storage = reported;
     }
 
-    /** Returns whether this is a running ISR member with the leader's whole log. */
+    /** Returns whether this is a running ISR member with the leader's whole log (R12a). */
     boolean canTakeOver(long logEndOffset) {
         return storedIncarnation >= 0 && storedIncarnation == registeredIncarnation && acknowledged() >= logEndOffset;
     }
 
+    /** Returns whether the leader must remove this follower from the stored ISR (R8). */
     boolean mustLeave(long logEndOffset, boolean registrationsKnown, long nowNs) {
         if (storedIncarnation < 0) {
             return false;
@@ -200,6 +201,7 @@ final class ReplicaProgress {
         return !(alive && hasAll) && (isFarBehind || nowNs - caughtUpNs > lag.maxNs());
     }
 
+    /** Returns whether the follower meets the conditions for joining the ISR that the leader can see (R5). */
     boolean mayJoin(long joinOffset, long logEndOffset) {
         if (storage != ReplicaStorage.WRITABLE || owesRound) {
             return false;

@@ -69,7 +69,7 @@ final class PartitionTransactions implements TransactionHost {
         return null;
     }
 
-    /** Starts to write the markers of the decisions that are committed. */
+    /** Starts to write the markers of the decisions that are committed (R24). */
     void onProgress() {
         while (!uncommitted.isEmpty() && uncommitted.getFirst().endOffset <= replica.highWatermark()) {
             Decision decision = uncommitted.removeFirst().decision;

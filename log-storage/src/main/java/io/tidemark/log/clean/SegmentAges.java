@@ -104,7 +104,7 @@ public final class SegmentAges {
         }
     }
 
-    /** Takes a leader's age for the records below an offset. Owner thread only. */
+    /** Takes a leader's age for the records below an offset (R37). Owner thread only. */
     public void adopt(long endOffset, long ageMs) {
         final long nowMs = clock.nowMs();
         if (backdate(endOffset, nowMs - ageMs) > TOLERANCE_MS && saveAtMs == Long.MAX_VALUE) {

@@ -70,6 +70,7 @@ final class CopyDetector {
         return isTouched;
     }
 
+    /** Whether the times of the files show that the directory is a copy (R7b). */
     boolean areFilesReplaced() {
         return areFilesReplaced;
     }

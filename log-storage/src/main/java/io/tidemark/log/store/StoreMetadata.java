@@ -455,8 +455,8 @@ public final class StoreMetadata {
     }
 
     /**
-     * Begins an incarnation durably. {@code missedCheckpoints} is evidence of a copy unless the directory is provably
-     * intact. If {@link #lostLogs} is not empty, the incarnation begins with no log intact.
+     * Begins an incarnation durably (R6, R7b). {@code missedCheckpoints} is evidence of a copy unless the directory is
+     * provably intact. If {@link #lostLogs} is not empty, the incarnation begins with no log intact.
      */
     public synchronized long beginIncarnation(long incarnation, boolean missedCheckpoints) throws IOException {
         if (incarnation <= state.incarnation()) {

@@ -339,6 +339,7 @@ final class ActiveController
 
     // ControllerDecisions
 
+    /** The write checks the controller epoch, so a controller that was replaced elects nobody (R12). */
     @Override
     public void writePartition(PartitionId id, StateVersion expected, PartitionState state) {
         TopicState topic = topics.get(id.topicId());

@@ -203,6 +203,7 @@ public final class FailureDetector implements PeerProbe.Evidence {
         return count;
     }
 
+    /** With a second witness, reports the process to the controller, or evicts it if it is the controller (R13). */
     private int act(Replica process, long term) {
         boolean isController = view.controllerBroker() == process.broker();
         if (term == ControllerDriver.NO_TERM && !isController) {

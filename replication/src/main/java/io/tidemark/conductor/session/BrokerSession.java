@@ -545,7 +545,7 @@ public final class BrokerSession {
         });
     }
 
-    /** Handles a registration that was made from this directory, or from its original or a copy of it. */
+    /** Handles a registration that was made from this directory, or from its original or a copy of it (R7c). */
     private void resolveSameStorage(int current, Session with, Entry entry, BrokerRegistration other) {
         // A conditional delete: if the key has changed, the next read decides again.
         Runnable replace = () -> commit(

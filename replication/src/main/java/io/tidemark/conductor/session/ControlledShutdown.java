@@ -104,6 +104,7 @@ public final class ControlledShutdown {
         return result != null && !isEnded;
     }
 
+    /** Takes the next step of the shutdown, in which other brokers take over before this one deregisters (R14). */
     public int tick(long nowNs) {
         if (!isInFlight()) {
             return 0;

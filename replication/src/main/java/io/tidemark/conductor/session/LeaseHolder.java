@@ -62,7 +62,7 @@ public final class LeaseHolder {
 
     /**
      * Returns whether a role of the given incarnation may acknowledge; false as soon as another broker may have taken
-     * over. A lane can still hold roles of an old incarnation after a new one has registered.
+     * over (R10). A lane can still hold roles of an old incarnation after a new one has registered.
      */
     public boolean isValid(long incarnation) {
         Lease current = lease;

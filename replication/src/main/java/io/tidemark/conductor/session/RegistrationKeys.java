@@ -63,6 +63,7 @@ record RegistrationKeys(
                                 lostState));
     }
 
+    /** Returns the evidence that the store is older than the data directory (R17), or null. */
     @Nullable
     String rollback(BrokerProfile profile) {
         long epoch = MetadataJson.numberOf(controllerEpoch);

@@ -81,7 +81,7 @@ public final class RollbackDetector {
         this.events = events;
     }
 
-    /** Returns the error message if a counter is below a value that the store confirmed before it was read. */
+    /** Returns the error message if a counter is below a value that the store confirmed before it was read (R17). */
     static @Nullable String compare(Key key, Optional<Entry> found, long confirmed) {
         long stored = MetadataJson.numberOf(found);
         return stored < confirmed

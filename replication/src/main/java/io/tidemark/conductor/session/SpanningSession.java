@@ -30,7 +30,7 @@ final class SpanningSession implements Session {
         return members.current();
     }
 
-    /** Makes the validity depend on a session in the target as well. */
+    /** Makes the validity depend on a session in the target as well (R21). */
     void join(Session next) {
         members = new Members(current(), next, next.ttl().dividedBy(LeaseHolder.MARGIN_DIVISOR));
         endWith(next);

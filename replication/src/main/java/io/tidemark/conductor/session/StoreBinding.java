@@ -70,6 +70,7 @@ final class StoreBinding {
         return header.base() == base;
     }
 
+    /** Adds a check of the cluster id, so that no write succeeds in a store that a move has frozen (R21). */
     CompletionStage<TxnResult> commit(Txn txn) {
         List<TxnOp> ops = txn.ops();
         for (int i = 0; i < ops.size(); i++) {

@@ -24,7 +24,7 @@ final class AppendConditions {
     private final LogSlice slice = new LogSlice();
     private final RecordBatch stored = new RecordBatch();
 
-    /** Returns whether to append a batch that is no known duplicate. Otherwise sets the event's result. */
+    /** Returns whether to append a batch that is no known duplicate (R11a). Otherwise sets the event's result. */
     boolean admit(ReplicationEvent event, LanePartition partition, RecordBatch batch, int leaderEpoch) {
         // A batch with a corrupt identity would not be recognized as a retry.
         batch.ensureValid();

@@ -120,7 +120,7 @@ final class RoleChanges {
         }
     }
 
-    /** A new role would hide a violation, because it clamps the high watermark to the log. */
+    /** A new role would hide a violation, because it clamps the high watermark to the log (R18). */
     private boolean mayBegin(LanePartition partition, PartitionRole role, int leaderEpoch) {
         if (role == PartitionRole.LEADER && leaderEpoch < partition.log.latestEpoch()) {
             faults.onViolation(partition, InvariantException.epochBelowLog(leaderEpoch, partition.log.latestEpoch()));

@@ -151,8 +151,8 @@ public final class LaneFaults implements PartitionFaults {
     }
 
     /**
-     * Returns whether a high watermark lies within the log, and otherwise takes the replica offline. A follower's may
-     * be below the log start, because retention can still be using the value from before a truncation.
+     * Returns whether a high watermark lies within the log, and otherwise takes the replica offline (R18). A follower's
+     * may be below the log start, because retention can still be using the value from before a truncation.
      */
     public boolean checkHighWatermark(LanePartition partition, long highWatermark) {
         if (partition.followed.isTruncating()) {

@@ -21,6 +21,7 @@ public record LeaseRule(
     /** Committing without a lease needs at least one follower that is still in this epoch. */
     private static final int MEMBERS_MIN = 2;
 
+    /** Returns whether the leader may acknowledge: with a valid lease (R10), or for acks ALL without one (R10a). */
     public boolean allows(int acks, PartitionState state) {
         return isValid.test(state.leader().incarnation())
                 || (acks == AcksCode.ALL

@@ -11,7 +11,7 @@ public enum PartitionRole {
     LEADER,
     FOLLOWER;
 
-    /** Returns the process's role, which is NONE if another incarnation of the same broker is the leader. */
+    /** Returns the process's role, which is NONE if another incarnation of the same broker is the leader (R6). */
     public static PartitionRole of(PartitionState state, Replica self) {
         if (state.leader().equals(self)) {
             return LEADER;

@@ -37,8 +37,8 @@ final class Ballot {
     }
 
     /**
-     * Runs when no vote has counted for a while. ZooKeeper ignores the votes of earlier rounds, and learns of a later
-     * round only from a vote that counts. So a copy with the most recent data raises its round until it is heard.
+     * Runs when no vote has counted for a while (R31). ZooKeeper ignores the votes of earlier rounds, and learns of a
+     * later round only from a vote that counts. So a copy with the most recent data raises its round until it is heard.
      */
     void timeOut() {
         Position floor = membership.floor();
@@ -55,7 +55,7 @@ final class Ballot {
     }
 
     /**
-     * Judges the vote of a member with the same list, which may be this one.
+     * Judges the vote of a member with the same list, which may be this one (R30).
      *
      * @param isLooking false if the sender reports the leader that it has already chosen
      */

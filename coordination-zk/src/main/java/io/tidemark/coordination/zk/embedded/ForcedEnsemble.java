@@ -44,7 +44,7 @@ final class ForcedEnsemble {
     }
 
     /**
-     * Returns the identity of the new ensemble's member.
+     * Returns the identity of the new ensemble's member (R33).
      *
      * @throws CoordinationException if another member of the old ensemble has a quorum or more recent data
      */

@@ -76,6 +76,7 @@ record Greeting(
         return servingMs >= 0;
     }
 
+    /** Returns whether the two belong to different ensembles or clusters, and so must exchange nothing (R29). */
     boolean isForeignTo(Greeting other) {
         return differ(hostCluster, other.hostCluster)
                 || (hasData() && other.hasData() && differ(ensemble(), other.ensemble()))
@@ -96,7 +97,7 @@ record Greeting(
         return !first.isEmpty() && !second.isEmpty() && !first.equals(second);
     }
 
-    /** Returns whether this member may vote, although the other has seen it further ahead. */
+    /** Returns whether this member may vote, although the other has seen it further ahead (R31a). */
     boolean isRefutedBy(Greeting other) {
         return (hasData() || identity.isNewcomer())
                 && identity.copy() != Copy.OUTDATED

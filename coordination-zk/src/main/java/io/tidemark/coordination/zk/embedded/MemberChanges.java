@@ -178,7 +178,10 @@ final class MemberChanges implements CoordinationMembers {
         return next;
     }
 
-    /** Returns the obstacle that remains: only the next survey shows whether the change took effect. */
+    /**
+     * Writes the next list, on the condition that no other change is ahead of it (R32). Returns the obstacle that
+     * remains: only the next survey shows whether the change took effect.
+     */
     private NotYet propose(Survey survey, Roster next) throws NotYet, InterruptedException {
         survey.requireUpgraded();
         List<Greeting> serving = survey.serving();

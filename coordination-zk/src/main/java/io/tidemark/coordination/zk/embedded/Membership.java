@@ -158,6 +158,7 @@ final class Membership {
         return epoch > 0;
     }
 
+    /** An empty member (R30), a copy (R31) and an outdated member (R31a) abstain. An added one votes (R32a). */
     boolean abstains() {
         Identity own = identity;
         return switch (own.copy()) {
@@ -167,7 +168,7 @@ final class Membership {
         };
     }
 
-    /** Returns the least position that this member may vote for, or null for any. */
+    /** Returns the least position that this member may vote for, or null for any (R31). */
     @Nullable
     Position floor() {
         return identity.copy() == Copy.SUSPECTED ? floor : null;
@@ -313,6 +314,7 @@ final class Membership {
         }
     }
 
+    /** Stores a later list, and only then leaves the quorum for an election under that list (R32). */
     private boolean adopt(Peer running, Roster next) throws IOException {
         if (next.version() <= roster().version()) {
             return false;

@@ -82,7 +82,7 @@ record Roster(long version, List<Member> all, String newcomer) {
         return withId(wanted.id()).filter(member -> isSameAddress(member, wanted));
     }
 
-    /** The server id was never used before, so the directory of a removed member cannot pass for the new one. */
+    /** The server id was never used before, so the directory of a removed member cannot pass for the new one (R32a). */
     Roster adding(Member member, String token) {
         List<Member> next = new ArrayList<>(all);
         next.add(new Member(SIZE_MAX + version + 1, member.id(), member.host(), member.clientPort()));

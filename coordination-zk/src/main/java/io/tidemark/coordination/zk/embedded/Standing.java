@@ -73,7 +73,9 @@ record Standing(Greeting own, Map<String, Greeting> heard) {
         return best;
     }
 
-    /** Returns why a member without a quorum must stop, or null. A minority cannot stop a member that has data. */
+    /**
+     * Returns why a member without a quorum must stop, or null (R29). A minority cannot stop a member that has data.
+     */
     @Nullable
     String fatalConflict() {
         for (Greeting other : heard.values()) {
