@@ -7,21 +7,25 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's view of the ISR: the stored set, at most one proposed set, and each follower's progress.
+ * A leader's view of the ISR: the stored set, at most one proposed set, and each follower's progress. Numbers such as
+ * R1 name the rules in docs/internals/protocol.md.
  *
- * <p><b>Maximal ISR.</b> While a proposal is in flight, the next leader could be elected from either set, so a record
- * commits only when the members of both have it. The proposal is resolved when it is rejected, or when a state arrives
- * with at least the proposed partition epoch.
+ * <p><b>Maximal ISR (R1).</b> While a proposal is in flight, the next leader could be elected from either set, so a
+ * record commits only when the members of both have it. The proposal is resolved when it is rejected, or when a state
+ * arrives with at least the proposed partition epoch.
  *
- * <p><b>Shrinking</b> is always safe. A member is removed when it exceeds the {@link LagLimit}, or immediately when it
- * is known to be dead: a newer incarnation appeared, its registration ended, or its port refused a connection. If the
- * ISR falls below its minimum, commits stop and the same write moves the removed members to the ELR.
+ * <p><b>Shrinking (R8)</b> is always safe. A member is removed when it exceeds the {@link LagLimit}, or immediately
+ * when it cannot write or is known to be dead: a newer incarnation appeared, its registration ended, or its port
+ * refused a connection. If the ISR falls below its minimum, commits stop and the same write moves the removed members
+ * to the ELR.
  *
- * <p><b>Expanding</b> requires that (1) the joining incarnation has fetched in this epoch, and since its removal if it
- * is behind; (2) it has reached both the high watermark and the epoch's start offset; (3) it is registered and running;
- * and (4) neither the partition state nor the registration changes before the write.
+ * <p><b>Expanding (R5)</b> requires that (1) the joining incarnation has fetched in this epoch, and since its removal
+ * if it is behind; (2) it has reached both the high watermark and the epoch's start offset; (3) it is registered and
+ * running; and (4) neither the partition state nor the registration changes before the write.
  *
- * <p>Owned by the progress stage. Allocates only for an ISR change.
+ * <p>The leader's other writes to the partition state are proposals too. {@link #propose} lists all of them.
+ *
+ * <p>Owned by the progress stage. A fetch or a tick that changes nothing does not allocate.
  *
  * <p>Source: KIP-497, KIP-841, KIP-903, KIP-966; TLA+ AsyncIsr (HW over the union), Kip320 (start offset).
  */
@@ -89,11 +93,12 @@ final class IsrTracker {
     }
 
     /**
-     * Returns the lowest offset acknowledged in the maximal ISR. Returns -1 if a member has not fetched in this epoch,
-     * the stored ISR is below its minimum, or the ELR is not empty.
+     * Returns the lowest offset acknowledged in the maximal ISR (R1). Returns -1 if a member has not fetched in this
+     * epoch (R4), the stored ISR is below its minimum, or the ELR is not empty.
      */
     long acknowledgedByAll(long ownOffset) {
-        // An ELR member is electable but is not waited for, so it would lack whatever committed now (R1).
+        // Below min ISR, a sole member could commit records, lose them in a power failure, and lead again without them.
+        // An ELR member is electable but is not waited for, so it would lack whatever committed now.
         if (!stored.hasMinIsr() || !stored.elr().isEmpty()) {
             return -1;
         }
@@ -104,7 +109,7 @@ final class IsrTracker {
         return acknowledged;
     }
 
-    /** Returns how many members of the stored ISR have fetched in this epoch, counting the leader. */
+    /** Returns how many members of the stored ISR have fetched in this epoch, counting the leader (R17a). */
     int confirmedMembers() {
         int count = 1;
         for (ReplicaProgress other : others) {
@@ -150,7 +155,30 @@ final class IsrTracker {
         }
     }
 
-    /** Returns the next proposal and marks it in flight; null if none is needed or one is already in flight. */
+    /**
+     * Returns the next proposal and marks it in flight. Returns null if none is needed, one is already in flight, or
+     * the pause after a rejection has not ended. The first of these kinds that applies is proposed:
+     *
+     * <ol>
+     * <li>Store the offset of the loss that an unclean election has declared for this epoch.
+     * <li>Change the durability from FSYNCING to FSYNCED, once every member has fsynced the earlier epochs (R7a).
+     * <li>Remove all members that must leave the ISR (R8).
+     * <li>Add one follower to the ISR (R5).
+     * <li>Name a successor and leave the ISR, because the local disk is full (R12a).
+     * <li>Yield to a member that keeps older records, and stay in the ISR (R36).
+     * <li>Write the same state again, to end a handover that was abandoned (R14a).
+     * </ol>
+     *
+     * <p>Two further changes are added to that proposal, or are proposed by themselves if there is none:
+     *
+     * <ol start="8">
+     * <li>Set or clear {@code yieldedBy}, which keeps the controller from electing the preferred leader (R16, R36).
+     * <li>Correct the list of the members that lack records of acks LEADER, except during a handover (R14b).
+     * </ol>
+     *
+     * @param joinOffset the higher of the high watermark and the epoch's start offset
+     * @param ownOffset the part of the leader's own log that counts towards a commit
+     */
     @Nullable
     PartitionState propose(long joinOffset, long logEndOffset, long ownOffset, long nowNs) {
         boolean mustFenceHandover = handover.expire(stored, nowNs);
@@ -164,10 +192,12 @@ final class IsrTracker {
         pausing = false;
         PartitionState next;
         if (stored.lacksLossOffset()) {
-            // Store the loss offset first, so that it survives a leader change.
+            // Only this leader knows where its epoch began. If it is replaced before it stores that, the offset of the
+            // loss stays unknown, so this write comes first.
             next = stored.withLossFrom(epochStartOffset);
         } else if (stored.durability() == Durability.FSYNCING && acknowledgedByAll(ownOffset) >= epochStartOffset) {
-            // Every member has now fsynced all records committed in earlier epochs.
+            // Every member has now fsynced all records committed in earlier epochs. Under FSYNCED, the controller
+            // elects a member after a power failure and declares no loss (R7), which would be wrong any earlier.
             next = stored.withFsyncComplete();
         } else {
             next = shrunk(logEndOffset, nowNs);
@@ -182,7 +212,8 @@ final class IsrTracker {
             next = yielded(successor);
         }
         if (next == null && mustFenceHandover) {
-            // This changes only the partition epoch, which makes a delayed election conflict (R14a).
+            // The controller's election may still be in flight, with a successor that lacks whatever the leader accepts
+            // from now on. This changes only the partition epoch, which makes that election conflict (R14a).
             next = stored.withIsr(stored.isr(), stored.elr());
         }
         next = withPreferredCheck(next);
@@ -226,7 +257,7 @@ final class IsrTracker {
         handover.extend(stored, nowNs);
     }
 
-    /** Returns whether the controller or this leader may be writing a state that names a successor. */
+    /** Returns whether the controller (R14a) or this leader (R12a, R36) may be writing a state with a successor. */
     boolean isHandingOver() {
         PartitionState inFlight = proposed;
         return handover.isActive() || (inFlight != null && inFlight.leader().broker() != self.broker());
@@ -237,6 +268,7 @@ final class IsrTracker {
         successor = new Successor(broker, endOffset);
     }
 
+    /** Names the wanted member as the leader, once it has the acknowledged records and the ISR meets min ISR (R36). */
     private @Nullable PartitionState yielded(Successor wanted) {
         ReplicaProgress other = progress(wanted.broker());
         return other != null && stored.hasMinIsr() && other.canTakeOver(wanted.endOffset())
@@ -249,8 +281,9 @@ final class IsrTracker {
     }
 
     /**
-     * Makes a member with the whole log the leader, and removes this one from the ISR. The others must meet min ISR:
-     * otherwise the successor could not advance its high watermark, and committed records would become unreadable.
+     * Makes a member with the whole log the leader, and removes this one from the ISR (R12a). The others must meet min
+     * ISR: otherwise the successor could not advance its high watermark, and committed records would become unreadable
+     * (R4).
      */
     private @Nullable PartitionState handedOver(long logEndOffset) {
         if (stored.isr().size() <= stored.effectiveMinIsr()) {
@@ -272,6 +305,12 @@ final class IsrTracker {
         }
     }
 
+    /**
+     * Removes the members that must leave (R8), including those of a broker that is stopping (R14). If the ISR {1, 2}
+     * with min ISR 2 shrinks to {1}, broker 2 enters the ELR. Nothing commits from then on, so it still has every
+     * committed record, and can be elected if broker 1 loses its own. If the remaining ISR meets min ISR, commits
+     * continue without the removed members, so the ELR must be empty.
+     */
     private @Nullable PartitionState shrunk(long logEndOffset, long nowNs) {
         boolean any = false;
         for (ReplicaProgress other : others) {
@@ -290,7 +329,10 @@ final class IsrTracker {
         return stored.withIsr(isr, isr.size() < stored.effectiveMinIsr() ? elr : List.of());
     }
 
-    /** Adds one replica per proposal, so that a changed registration delays the others by at most one write. */
+    /**
+     * Adds a follower that may join (R5). Each proposal adds only one, so that a changed registration delays the others
+     * by at most one write. The ELR is cleared when the ISR meets min ISR, because commits then resume (R1).
+     */
     private @Nullable PartitionState grown(long joinOffset, long logEndOffset) {
         for (ReplicaProgress other : others) {
             if (other.mayJoin(joinOffset, logEndOffset)) {
@@ -328,6 +370,7 @@ final class IsrTracker {
         for (int broker : state.assignment()) {
             keep(kept, broker);
         }
+        // A reassignment completes only when its new replicas have joined the ISR (R15), so they are followers too.
         for (int broker : state.adding()) {
             keep(kept, broker);
         }
