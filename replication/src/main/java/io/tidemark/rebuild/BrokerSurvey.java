@@ -16,7 +16,21 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/** Checks that inventories belong together, and determines which brokers are missing or have lost data. Pure. */
+/**
+ * Checks that inventories belong together, and determines which brokers are missing or have lost data. It does no I/O.
+ *
+ * <table>
+ * <caption>Kinds of broker, of which several can apply</caption>
+ * <tr><th>Kind</th><th>Meaning</th></tr>
+ * <tr><td>Present</td><td>It has an inventory</td></tr>
+ * <tr><td>Late</td><td>It has reported only after the repair (R41)</td></tr>
+ * <tr><td>Outdated</td><td>It has run since its directory was copied, so it may lack any record (R7b)</td></tr>
+ * <tr><td>Lost</td><td>It is known and not retired, but has no inventory (R38), or the operator has given it
+ * up</td></tr>
+ * <tr><td>Awaited</td><td>It is lost, but may still report, because this is a repair and nobody has given it
+ * up</td></tr>
+ * </table>
+ */
 final class BrokerSurvey {
     private final Map<Integer, Inventory> present = new TreeMap<>();
     private final Set<Integer> lost = new TreeSet<>();
@@ -52,7 +66,8 @@ final class BrokerSurvey {
                         + broker);
             }
         }
-        // A directory is outdated if a broker has seen the incarnation that it takes for a new one.
+        // A broker may report under incarnation 9, which it has begun for this inventory. If another broker has already
+        // seen 9, the directory is an older copy. Counting 10 for it makes it outdated (R7b).
         inventories.stream()
                 .filter(inventory -> !late.contains(inventory.brokerId()))
                 .flatMap(inventory -> inventory.memory().stream())
@@ -81,11 +96,13 @@ final class BrokerSurvey {
         return storedIncarnations.getOrDefault(broker, 0L);
     }
 
+    /** Returns whether running brokers have made the inventories, and not the command from stopped directories. */
     boolean areRunning() {
         return present.values().stream()
                 .allMatch(inventory -> inventory.memory().isPresent());
     }
 
+    /** Returns whether every reporting broker is running and can hold a partition (R40), which release 0.6 cannot. */
     boolean knowHolds() {
         return present.values().stream()
                 .allMatch(inventory ->
@@ -97,7 +114,10 @@ final class BrokerSurvey {
         return !brokers.isEmpty() && late.containsAll(brokers);
     }
 
-    /** Ignores a broker that has missed an earlier repair, because that repair may have resumed the topic. */
+    /**
+     * Returns the topics whose deletion a broker has seen (R38). A broker that has missed an earlier repair is ignored,
+     * because that repair may have resumed the topic, and the deletion would destroy the records since then.
+     */
     Set<UUID> deletedTopics() {
         long epoch =
                 present.values().stream().mapToLong(Inventory::controllerEpoch).reduce(0, Math::max);
@@ -152,14 +172,17 @@ final class BrokerSurvey {
                 || (condition == Condition.UNFLUSHED_LOST && !topic.durability().requiresFsync());
     }
 
-    /** No margin is added: a broker that finds a higher number takes its directory for an old copy. */
+    /**
+     * Returns the value for the broker's incarnation counter (R6). No margin is added, because a broker that finds a
+     * higher number takes its directory for an old copy (R7b).
+     */
     long incarnation(int broker) {
         return Math.max(inventory(broker).incarnation(), lastSeen(broker));
     }
 
     /**
-     * Returns an ISR entry under which the broker can be elected. One that is not intact is electable only in its next
-     * incarnation, which starts with the log that the inventory describes.
+     * Returns an ISR entry under which the broker can be elected (R7). One that is not intact is electable only in its
+     * next incarnation, which starts with the log that the inventory describes.
      */
     Replica isrEntry(int broker) {
         boolean isIntact = (areRunning() || inventory(broker).condition() == Condition.INTACT) && !isOutdated(broker);

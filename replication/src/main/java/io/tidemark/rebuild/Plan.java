@@ -24,7 +24,7 @@ public record Plan(
         List<String> conflicts,
         Set<Integer> missing,
         Wait awaits) {
-    /** How long the brokers wait before they write the plan. */
+    /** How long the brokers wait before they write the plan (R38). */
     public enum Wait {
         NONE,
         /** For the known brokers that have not reported. */

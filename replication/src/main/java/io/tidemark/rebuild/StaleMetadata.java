@@ -74,7 +74,7 @@ final class StaleMetadata {
         states.merge(id, seen.state(), (stored, other) -> other.isNewerThan(stored) ? other : stored);
     }
 
-    /** Returns the brokers that have missed the last rebuild, and have not returned. */
+    /** Returns the brokers that have missed the last rebuild and have not returned. Their checkpoint is 0 (R41). */
     Set<Integer> absent() {
         return absent;
     }
