@@ -84,9 +84,10 @@ public record LogScan(List<LogSummary> logs, List<String> unidentified) {
     }
 
     /**
-     * Samples offsets that another replica samples too: the first of each epoch, those at growing distances from the
-     * start of the last two epochs, and round ones at growing distances from the end. A producer may have sent its
-     * first batches to both leaders, and retention may have deleted them.
+     * Returns checksums that tell the records of two leaders with the same epoch apart (R39). It samples offsets that
+     * another replica samples too: the first of each epoch, those at growing distances from the start of the last two
+     * epochs, and round ones at growing distances from the end. The first of an epoch is not enough, because a producer
+     * may have sent its first batches to both leaders, and retention may have deleted them.
      */
     private static List<Sample> samples(Log log, List<EpochStart> epochs) {
         NavigableSet<Long> offsets = new TreeSet<>();

@@ -28,7 +28,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Collects the logs of one topic id and derives the topic state from them. Pure. */
+/**
+ * Collects the logs of one topic id, and derives the topic's settings and partition count from them. It does no I/O.
+ *
+ * <p>The store has one version of the topic, and each broker has saved a <i>copy</i> beside its logs. Their revisions
+ * say which is newest. A rebuild takes that one, and adds a margin of 100,000 to its revision if a broker has reported
+ * it. A late broker's copy is merged afterwards (R41), because an outdated retention would delete its records.
+ */
 final class TopicSurvey {
     private static final TopicConfig KEEP_EVERYTHING =
             new TopicConfig(Map.of(TopicConfig.RETENTION_MS, "-1", TopicConfig.RETENTION_BYTES, "-1"));
@@ -116,8 +122,9 @@ final class TopicSurvey {
     }
 
     /**
-     * Adds a late broker's further partitions. All its newer settings apply if the topic has not changed since the
-     * repair. Otherwise only its retention does.
+     * Merges a late broker's copy into the stored topic, and adds its further partitions (R41). If the repair has made
+     * revision 5 into 100,005, and the store still has that, a copy with revision 6 replaces all settings. If the topic
+     * has changed since the repair, that would undo the change, so only the copy's retention applies.
      */
     TopicState amend(TopicState current, int late) {
         TopicState own = saved(broker -> broker == late).max(BY_REVISION).orElse(null);
@@ -178,8 +185,10 @@ final class TopicSurvey {
     }
 
     /**
-     * Returns how many more changes a copy has counted than the store. A repair adds only whole margins to a revision.
-     * So does a change while a partition waits, plus 1,000 if the change sets the retention.
+     * Returns how many more changes a copy has counted than the store (R41). A repair adds only whole margins to a
+     * revision, and so does a change while a partition waits. A copy with revision 6 is therefore one change ahead of a
+     * stored 100,005 or 300,005. A change of the retention adds another 1,000. Against 301,005 the copy has no lead, so
+     * it does not replace the retention that the operator has chosen.
      */
     private static int lead(TopicState copy, TopicState current) {
         return Math.max(0, copy.revision() % EPOCH_MARGIN - current.revision() % EPOCH_MARGIN);
@@ -210,6 +219,7 @@ final class TopicSurvey {
                 .reduce(1, Math::max);
         int copies = partitions.values().stream().mapToInt(Map::size).reduce(1, Math::max);
         List<TopicState> saved = saved(broker -> true).toList();
+        // If nobody knows the settings, any limit of retention could delete records that the topic was meant to keep.
         TopicState guessed = new TopicState(
                         name, id, count, copies, TopicCreation.MIN_ISR_DEFAULT, Durability.REPLICATED)
                 .configured(KEEP_EVERYTHING);
