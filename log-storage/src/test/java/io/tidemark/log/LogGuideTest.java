@@ -51,7 +51,8 @@ class LogGuideTest {
                 + " System.out.println(queue.log.logStartOffset());";
         final String source = source("LocalQueue").replaceFirst("queue\\.relay\\(.*", drain);
 
-        assertEquals("1\n", run("LocalQueue", source, directory.resolve("messages").toString()));
+        assertEquals(
+                "1\n", run("LocalQueue", source, directory.resolve("messages").toString()));
     }
 
     @Test

@@ -556,7 +556,8 @@ final class ModelWorld {
         if (follower == null) {
             return;
         }
-        if (!ReplyFilter.accepts(ID, node.applied.leaderEpoch(), reply.epoch) && mistake != Mistake.REPLY_OF_ANY_EPOCH) {
+        if (!ReplyFilter.accepts(ID, node.applied.leaderEpoch(), reply.epoch)
+                && mistake != Mistake.REPLY_OF_ANY_EPOCH) {
             return;
         }
         if (reply.diverges) {

@@ -99,7 +99,8 @@ public final class BackupStore implements AutoCloseable {
     /** Leaves out the temporary directory, which tests and trials use, and where nobody expects a share. */
     private static boolean isOnRootFileSystem(Path directory) {
         try {
-            return !directory.startsWith(Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath())
+            return !directory.startsWith(
+                            Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath())
                     && Files.getFileStore(directory).equals(Files.getFileStore(Path.of("/")));
         } catch (IOException unknown) {
             return false;

@@ -21,7 +21,8 @@ class MissingMountTest {
     void shouldWarnOnlyWhenABackupIsCreatedOnTheRootFileSystem() throws IOException {
         assumeTrue(isOnRoot(directory), "the temporary directory is not on the root file system");
 
-        assertLinesMatch(List.of("a new backup was created on the root file system: .*"), registerOutsideTemp(directory));
+        assertLinesMatch(
+                List.of("a new backup was created on the root file system: .*"), registerOutsideTemp(directory));
         assertEquals(List.of(), registerOutsideTemp(directory));
     }
 
@@ -42,7 +43,8 @@ class MissingMountTest {
     }
 
     private List<String> registerOutsideTemp(Path parent) {
-        final String temporary = System.setProperty("java.io.tmpdir", directory.resolve("temp").toString());
+        final String temporary =
+                System.setProperty("java.io.tmpdir", directory.resolve("temp").toString());
         try {
             return register(parent);
         } finally {

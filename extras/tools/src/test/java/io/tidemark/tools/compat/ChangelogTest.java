@@ -1,6 +1,5 @@
 package io.tidemark.tools.compat;
 
-import java.util.stream.Stream;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
@@ -12,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -36,7 +36,8 @@ final class ChangelogTest {
         String version = number.matches("\\d+\\.\\d+") ? number + ".0" : number;
         StringBuilder pages = new StringBuilder(read("README.md"));
         try (Stream<Path> guides = Files.list(ROOT.resolve("docs/guide"))) {
-            for (Path guide : guides.filter(path -> path.toString().endsWith(".md")).toList()) {
+            for (Path guide :
+                    guides.filter(path -> path.toString().endsWith(".md")).toList()) {
                 pages.append(Files.readString(guide));
             }
         }
