@@ -132,8 +132,11 @@ final class OutboxTable {
      * the topics, the two of the candidates, the number of rows for each topic, and {@link #BATCH_BYTES}.
      *
      * <p>If row 5 with the key k is held, the batch leaves out row 5 and the rows of k above 5 in that topic. A null
-     * key equals nothing, so {@code id = r.id} is needed for a held row without a key, which holds only itself. The
-     * keys are read from the table, so a hold ends when an operator deletes its row. No row has the id 0. It is
+     * key equals nothing, so {@code id = r.id} is needed for a held row without a key, which holds only itself.
+     * Without that test, every batch would have the row again. Its rejected send would abort the batch's transaction,
+     * so no other row would be published either.
+     *
+     * <p>The keys are read from the table, so a hold ends when an operator deletes its row. No row has the id 0. It is
      * appended to the held ids because, for an empty array, the planner may walk the whole topic index instead of using
      * the primary key.
      *

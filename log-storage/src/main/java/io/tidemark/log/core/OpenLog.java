@@ -381,8 +381,10 @@ public final class OpenLog implements SizeLimit.Counted {
 
     /** One cycle of maintenance. Returns the number of work items. */
     public int maintain(long nowMs) throws IOException {
-        // After a failed fsync, the kernel may count unwritten pages as clean. The marker makes the next open write
-        // them again. It is written here as well as at the close, because the process may be killed before any close.
+        // After a failed fsync, the kernel may count unwritten pages as clean, and drop them. The log can then have a
+        // hole that intact batches follow. With the marker, the next open writes such pages again, and truncates at the
+        // hole. Without it, that open assumes a plain kill, which leaves no holes, and rejects the log as corrupt. The
+        // marker is written here as well as at the close, because the process may be killed before any close.
         if (status.isFailed() && !isMarked) {
             status.recordFailure();
             FailureMarker.write(context.files());
@@ -607,8 +609,13 @@ public final class OpenLog implements SizeLimit.Counted {
                 cleaner.createCheckpoint();
                 cleaner.storeInheritedRemoval(true);
                 storedSettings.finish();
+                // An operator may move the closed log to another disk, where its files get new inodes. Without this
+                // record, the next open takes it for a copy of a log that may still be uploading. It is then fenced
+                // from its archive, and uploads nothing until the operator reclaims that.
                 segments.remote().recordClose();
-                // This records a clean close and the size of the segments, so it must follow their flush.
+                // This records a clean close and the size of the segments, so it must follow their flush. A copy of the
+                // directory relies on it. Without it, a copy that lacks a segment would count as that of a running log,
+                // and would open with only a warning instead of failing as corrupt.
                 flushPoint.bounds().closed(segments.view());
                 // A missing segment is reported without failing the log. The close then stays clean and records the
                 // full size, from which the next open also finds that the log has shrunk.

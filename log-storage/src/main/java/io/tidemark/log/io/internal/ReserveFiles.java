@@ -176,7 +176,8 @@ public final class ReserveFiles {
             } catch (final IOException | RuntimeException | Error e) {
                 if (created != null) {
                     // A reserve file may already have this name. The log does not know of such an empty segment and
-                    // continues in the previous one, but the next open would take it for the end of the log.
+                    // continues in the previous one. If the file is named for offset 100 and the log grows to 120, the
+                    // next open would take the file for the end of the log, and reject the log as corrupt.
                     disk.delete(created);
                 }
                 throw e;
