@@ -97,7 +97,7 @@ class ProtocolDocumentTest {
     /** The text under the heading of each rule, by its number. */
     private static Map<String, String> rules() throws IOException {
         Map<String, String> rules = new TreeMap<>();
-        for (String section : SECTION_START.split(protocol())) {
+        for (String section : SECTION_START.split(protocol(), -1)) {
             for (String rule : named(RULE, section)) {
                 assertNull(rules.put(rule, section), () -> "two headings have the number " + rule);
             }
