@@ -136,7 +136,6 @@ public final class PartitionFollower {
         // high watermark here is 100, retention has deleted these committed records there, and nothing is lost. Without
         // this case, the follower would stop instead of emptying its log and copying the leader's.
         if (divergingEpoch == EpochHistory.NO_EPOCH && divergingEndOffset >= highWatermark) {
-            // The offset is the leader's log start: retention has deleted these records there.
             return false;
         }
         // A loss covers only the records of earlier epochs. Suppose that one was declared in epoch 5, and that the

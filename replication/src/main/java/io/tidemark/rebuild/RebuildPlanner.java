@@ -147,7 +147,8 @@ public final class RebuildPlanner {
         }
         Map<UUID, TopicSurvey> topics = TopicSurvey.all(inventories, stale);
         // A topic that was deleted after the backup is in the store again, and a broker that missed the deletion may
-        // still have its logs. It stays deleted if any reporting broker has seen the deletion (R38).
+        // still have its logs. It stays deleted if a reporting broker has seen the deletion, unless that broker has
+        // missed an earlier repair (R38).
         for (UUID id : brokers.deletedTopics()) {
             TopicSurvey topic = topics.remove(id);
             if (topic != null) {
@@ -190,8 +191,9 @@ public final class RebuildPlanner {
 
     /**
      * Returns whether the store must stay fenced until further brokers report or an operator decides (R38). That is so
-     * if two topics have one name, if the cluster could serve nothing, or if a broker of release 0.6 has reported and
-     * the plan has a risk or lacks a broker. That release cannot hold a partition.
+     * if two topics have one name, if every partition is held and at least as many brokers are missing as have
+     * reported, or if a broker of release 0.6 has reported and the plan has a risk or lacks a broker. That release
+     * cannot hold a partition.
      */
     private boolean isBlocked(Set<Integer> missing) {
         // Suppose that only broker 1 of three has reported, and that every partition is held. Opening the store would

@@ -133,8 +133,8 @@ final class OutboxTable {
      *
      * <p>If row 5 with the key k is held, the batch leaves out row 5 and the rows of k above 5 in that topic. A null
      * key equals nothing, so {@code id = r.id} is needed for a held row without a key, which holds only itself.
-     * Without that test, every batch would have the row again. Its rejected send would abort the batch's transaction,
-     * so no other row would be published either.
+     * Without that test, the next batch would have the row again. Its rejected send would abort the transaction, so no
+     * other row of that batch would be published either.
      *
      * <p>The keys are read from the table, so a hold ends when an operator deletes its row. No row has the id 0. It is
      * appended to the held ids because, for an empty array, the planner may walk the whole topic index instead of using

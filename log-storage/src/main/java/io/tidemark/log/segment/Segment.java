@@ -56,10 +56,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Typically, the first append pins a segment, the roll unpins it, the flush after the roll seals it, and retention
  * retires it. Truncation and compaction hold it before they rename its file.
  *
- * <p><b>Threads.</b> Only the thread that appends raises the size. The methods that flush or seal require the log's
- * flush lock. Any thread may read, and may evict other segments by doing so. The segment's monitor guards changes to
- * the states, the mapping, the indexes and the open file. A reader does not take it while the mapping and the indexes
- * are in memory.
+ * <p><b>Threads.</b> The size is raised by the thread that appends, or by a flush that writes held appends. The methods
+ * that flush or seal require the log's flush lock. Any thread may read, and may evict other segments by doing so. The
+ * segment's monitor guards changes to the states, the mapping, the indexes and the open file. A reader does not take it
+ * while the mapping and the indexes are in memory.
  */
 public final class Segment {
     /** Ends the message for corrupt bytes. */
@@ -201,7 +201,7 @@ public final class Segment {
         return (int) SIZE.getAcquire(this);
     }
 
-    /** Shows more bytes to readers. Owned by the thread that appends. */
+    /** Shows more bytes to readers. Called by the thread that appends, or by a flush that writes held appends. */
     void publish(int newSize) {
         SIZE.setRelease(this, newSize);
     }
@@ -738,8 +738,8 @@ public final class Segment {
     }
 
     /**
-     * Returns the open file for a writer, and pins the segment. Without the pin, a flush could close the file or an
-     * eviction could drop the indexes while the new writer is still mapping the file.
+     * Returns the open file for a writer, and pins the segment. Without the pin, a flush could close the file while the
+     * new writer is still mapping it.
      */
     synchronized FileHandle openForAppend() throws IOException {
         pinned = true;

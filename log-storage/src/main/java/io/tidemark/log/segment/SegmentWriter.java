@@ -156,7 +156,7 @@ public final class SegmentWriter {
         pattern = new WritePattern(canStore);
         final int size = segment.size();
         capacity = Math.max(settings.segmentBytes(), size);
-        // First, because it keeps the indexes from being dropped.
+        // This pins the segment, so that no flush closes the file.
         file = segment.openForAppend();
         if (file.size() < size) {
             // The mapping would make it as long as before, with zeros where batches were.

@@ -158,7 +158,10 @@ final class Membership {
         return epoch > 0;
     }
 
-    /** An empty member (R30), a copy (R31) and an outdated member (R31a) abstain. An added one votes (R32a). */
+    /**
+     * An empty member (R30), a copy without a {@link #floor()} (R31) and an outdated member (R31a) abstain. An empty
+     * one votes if it was added (R32a), or if all members are empty.
+     */
     boolean abstains() {
         Identity own = identity;
         return switch (own.copy()) {
