@@ -1,5 +1,6 @@
 package io.tidemark.jdbc;
 
+import org.apache.commons.dbcp2.BasicDataSource;
 import static io.tidemark.testing.VirtualThreads.await;
 import static io.tidemark.testing.VirtualThreads.get;
 import static io.tidemark.testing.VirtualThreads.repeatAndCancel;
@@ -8,7 +9,6 @@ import static io.tidemark.testing.VirtualThreads.startInterrupted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
@@ -43,8 +43,10 @@ class OutboxVirtualThreadsTest {
 
     static final class Scenarios {
         static void shouldHandleEachCommittedOrderOnceWhenTransactionsAreCancelled(Path directory) throws Exception {
-            HikariDataSource pool =
-                    Sql.pool(Integer.parseInt(Files.readString(directory.resolveSibling("port"))), "public");
+            // HikariCP 7.1.0 can spin on the carrier when an interrupted thread returns a connection.
+            BasicDataSource pool = new BasicDataSource();
+            String port = Files.readString(directory.resolveSibling("port"));
+            pool.setUrl("jdbc:postgresql://127.0.0.1:" + port + "/tidemark?user=tidemark");
             Sql.run(pool, "CREATE TABLE orders (id bigint); CREATE TABLE bills (id bigint)");
             Broker broker = Broker.start(BrokerConfig.builder()
                     .brokerId(1)
