@@ -45,6 +45,8 @@ class OutboxVirtualThreadsTest {
         static void shouldHandleEachCommittedOrderOnceWhenTransactionsAreCancelled(Path directory) throws Exception {
             // HikariCP 7.1.0 can spin on the carrier when an interrupted thread returns a connection.
             BasicDataSource pool = new BasicDataSource();
+            // Without a limit, a caller of this pool spins while another opens the last connection.
+            pool.setMaxWait(TestDeadline.BEYOND_DEADLINE);
             String port = Files.readString(directory.resolveSibling("port"));
             pool.setUrl("jdbc:postgresql://127.0.0.1:" + port + "/tidemark?user=tidemark");
             Sql.run(pool, "CREATE TABLE orders (id bigint); CREATE TABLE bills (id bigint)");
