@@ -17,7 +17,7 @@
     <test.c2.phase>test</test.c2.phase>
     <test.flag.phase>test</test.flag.phase>
     <!-- The second run of the tests, with the rules of Windows: which tests, and every how many crash points. -->
-    <windows.tags>windows &amp; !long &amp; !windows-long</windows.tags>
+    <windows.tags>windows &amp; sample-crash</windows.tags>
     <windows.crash.steps>11</windows.crash.steps>
     <!-- Test support that other modules need at run time. Compiled as main code, packaged in a jar of its own. -->
     <fixtures>io/tidemark/log/io/fake/**</fixtures>
@@ -79,6 +79,8 @@
         </property>
       </activation>
       <properties>
+        <!-- The crash tests then compute for minutes, so the optimizing compiler pays off. -->
+        <test.jvm>-XX:+UseSerialGC -Xmn256m -XX:MetaspaceSize=256m</test.jvm>
         <windows.tags>windows</windows.tags>
         <windows.crash.steps>1</windows.crash.steps>
       </properties>

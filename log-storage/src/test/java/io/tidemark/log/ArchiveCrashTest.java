@@ -16,6 +16,7 @@ import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
 import io.tidemark.log.io.fake.MemoryObjectStore;
 import io.tidemark.log.store.DirectoryLayout;
+import io.tidemark.testing.Sampled;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -182,6 +183,7 @@ class ArchiveCrashTest {
 
     @ParameterizedTest
     @EnumSource(names = {"NONE", "COMPACT"})
+    @Sampled
     void shouldNeverOpenAHalfRestoredLogAndRestoreItAgain(CleanupPolicy policy) throws Exception {
         final MemoryObjectStore archive = new MemoryObjectStore();
         try (LogStore logs = open(new MemoryFileSystem(16 << 10), DATA)) {

@@ -58,7 +58,6 @@ class CompactionTest {
     @ParameterizedTest
     @EnumSource(Compression.class)
     @Tag("slow")
-    @Tag("windows-long")
     @Sampled(every = 2)
     void shouldMatchModelWithSmallKeyMap(Compression compression) {
         final SplittableRandom random = new SplittableRandom(compression.label().hashCode());

@@ -36,7 +36,7 @@ final class CrashWalk {
 
     /** A walk with one crash per recovery samples only the recoveries of every n-th step. */
     private static final int STRIDE =
-            Integer.getInteger("tidemark.crash.stride", Boolean.getBoolean("tidemark.long") ? 1 : 12);
+            Integer.getInteger("tidemark.crash.stride", Boolean.getBoolean("tidemark.long") ? 1 : 23);
 
     /** Only every n-th step of a script is walked. */
     static final int STEPS = Integer.getInteger("tidemark.crash.steps", 1);

@@ -167,7 +167,6 @@ class FaultTest {
     // ST-09, ST-16: ENOSPC at every call.
     @Test
     @Tag("slow")
-    @Tag("windows-long")
     void shouldKeepItsPromisesWhenAnyCallFindsNoSpace() {
         walk(FaultTest::script, () -> new NoSpaceException("No space left on device"));
         walk(FaultTest::shrinking, () -> new NoSpaceException("No space left on device"));

@@ -23,7 +23,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs operations while another thread, like a broker's sync agent, has an fsync in flight. */
 @Tag("windows")
-@Tag("windows-long")
 @Tag("slow")
 class FlushInFlightTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);

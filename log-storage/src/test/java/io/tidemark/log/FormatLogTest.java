@@ -31,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * and finds what the log itself finds when it is opened afterwards.
  */
 @Tag("windows")
-@Tag("windows-long")
 class FormatLogTest {
     private static final LogConfig CONFIG = LogConfig.builder()
             .segmentBytes(4096)

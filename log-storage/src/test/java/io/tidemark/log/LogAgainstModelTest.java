@@ -27,7 +27,6 @@ import net.jqwik.api.Tag;
  * sequence. Select others with {@code -Dtidemark.model.seed=N}.
  */
 @Tag("windows")
-@Tag("windows-long")
 class LogAgainstModelTest {
     private static final String SEED = "tidemark.model.seed";
     private static final long SALT = Long.getLong(SEED, 0);

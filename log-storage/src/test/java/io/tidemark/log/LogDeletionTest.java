@@ -233,7 +233,6 @@ class LogDeletionTest {
     // machine crash at each step. Recovery identifies them and completes the deletion. A log with a similar name is not
     // touched.
     @Test
-    @Tag("windows-long")
     @Tag("slow")
     void shouldDeleteLogsOfAnyNameThroughACrashAtEachStep() throws IOException {
         int points = 0;

@@ -512,7 +512,6 @@ class LogRetentionTest {
     // ST-10: a close while maintenance deletes always ends, cleanly, and the next start scans nothing.
     @Test
     @Tag("slow")
-    @Tag("windows-long")
     void shouldCloseCleanlyWhileSegmentsAreDeleted(@TempDir(factory = MemoryDisk.class) Path memory) {
         final LogConfig config = small().retentionAge(Duration.ofMinutes(10)).build();
         for (int round = 0; round < ROUNDS; round++) {

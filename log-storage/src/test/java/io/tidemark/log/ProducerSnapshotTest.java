@@ -38,7 +38,6 @@ import org.junit.platform.commons.support.ReflectionSupport;
 
 /** The producer state after a restart matches the log, regardless of the snapshot files. */
 @Tag("windows")
-@Tag("windows-long")
 class ProducerSnapshotTest {
     private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(1, 2);

@@ -35,7 +35,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The cases that {@link ReaderModelTest} cannot reach: races, waiting, memory and replaced files. */
 @Tag("windows")
-@Tag("windows-long")
 class ReaderSafetyTest {
     private static final LogConfig SMALL =
             LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();

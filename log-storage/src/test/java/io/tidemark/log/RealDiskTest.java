@@ -143,7 +143,7 @@ class RealDiskTest {
     // ST-17, D-12: leases outlive truncation, retention, deletion and closing.
     @Test
     void shouldKeepLeasedBytesWhateverHappensToTheLog() throws IOException, InterruptedException {
-        final String rounds = System.getProperty(ROUNDS, Boolean.getBoolean("tidemark.long") ? "100" : "4");
+        final String rounds = System.getProperty(ROUNDS, Boolean.getBoolean("tidemark.long") ? "100" : "2");
         System.err.println("seed=" + seed + "; replay with -D" + SEED + "=" + seed + " -D" + ROUNDS + "=" + rounds);
         try (ForkedJvm jvm = start("unmap", root, Long.toString(seed), rounds)) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
@@ -156,7 +156,7 @@ class RealDiskTest {
         try (ForkedJvm jvm = start(
                 "close",
                 root,
-                System.getProperty("tidemark.disk.closes", Boolean.getBoolean("tidemark.long") ? "150" : "20"))) {
+                System.getProperty("tidemark.disk.closes", Boolean.getBoolean("tidemark.long") ? "150" : "10"))) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
         }
     }
@@ -168,7 +168,7 @@ class RealDiskTest {
         try (ForkedJvm jvm = start(
                 "leak",
                 root,
-                Integer.toString(Integer.getInteger(CYCLES, Boolean.getBoolean("tidemark.long") ? 2000 : 200)))) {
+                Integer.toString(Integer.getInteger(CYCLES, Boolean.getBoolean("tidemark.long") ? 2000 : 100)))) {
             assertTrue(jvm.awaitSuccess().endsWith("done\n"), jvm::output);
         }
     }

@@ -14,6 +14,7 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.testing.MemoryDisk;
+import io.tidemark.testing.Sampled;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -124,7 +125,6 @@ class ResourceShortageTest {
     }
 
     @Test
-    @Tag("windows-long")
     void shouldResumeWhicheverCallLacksADescriptor() throws IOException {
         for (final Call call :
                 new FaultyFileSystem().isWindows() ? List.of(Call.OPEN) : List.of(Call.OPEN, Call.SYNC_DIRECTORY)) {
@@ -168,14 +168,12 @@ class ResourceShortageTest {
     }
 
     @Test
-    @Tag("windows-long")
     void shouldResumeWhicheverOverwriteLacksSpace() throws IOException {
         failEach(Call.WRITE, new NoSpaceException("injected"), true);
     }
 
     @Test
     @EnabledOnOs(OS.LINUX)
-    @Tag("windows-long")
     void shouldResumeAfterTheHostUsedAllDescriptors() throws IOException, InterruptedException {
         final List<String> limited = List.of("bash", "-c", "ulimit -n 256; exec \"$0\" \"$@\"");
         try (ForkedJvm jvm = ForkedJvm.start(
@@ -191,7 +189,7 @@ class ResourceShortageTest {
     @ParameterizedTest
     @ValueSource(ints = {1200, 1})
     @EnabledOnOs(OS.LINUX)
-    @Tag("windows-long")
+    @Sampled
     void shouldResumeAfterUnflushedSegmentsUsedAllDescriptors(int logs) throws IOException, InterruptedException {
         final List<String> limited = List.of("bash", "-c", "ulimit -n 1024; exec \"$0\" \"$@\"");
         final List<String> arguments = List.of(directory.resolve("data").toString(), Integer.toString(logs));

@@ -23,7 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Records are retained for ten hours, regardless of the wall clock and file times. */
 @Tag("windows")
-@Tag("windows-long")
 class RetentionClockTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(4, 2);

@@ -117,7 +117,6 @@ class ReverseCursorTest {
 
     @Test
     @Tag("slow")
-    @Tag("windows-long")
     void shouldReturnWhatAForwardReadReturns() {
         final long seed = Long.getLong("tidemark.seed", 45);
         System.out.println("ReverseCursorTest: replay with -Dtidemark.seed=" + seed);

@@ -31,7 +31,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The scrubber finds corruption in closed segments and in all of a replica, without false positives. */
 @Tag("windows")
-@Tag("windows-long")
 class StoreScrubberTest {
     private static final Duration INTERVAL = Duration.ofDays(1);
     private static final int STEPS = 100;

@@ -22,6 +22,7 @@ import io.tidemark.log.thread.InjectedError;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.internal.DevelopmentCa;
+import io.tidemark.testing.Sampled;
 import io.tidemark.transport.http.RawHttp;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -103,6 +104,7 @@ class InjectedErrorTest {
     @ParameterizedTest(name = "{0}; replay with -Dtidemark.errors.seed={1}")
     @MethodSource("cases")
     @Tag("slow")
+    @Sampled(every = 3)
     void shouldContinueOrFailVisibly(Kind kind, long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed + kind.thread.hashCode());
         // Two consecutive seeds try both errors.

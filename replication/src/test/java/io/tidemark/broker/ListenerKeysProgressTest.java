@@ -15,6 +15,7 @@ import io.tidemark.client.OffsetReset;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.internal.TidemarkClient;
+import io.tidemark.testing.Sampled;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -318,6 +319,7 @@ class ListenerKeysProgressTest extends KeysCase {
     // The key has handled its first value, and forgets its tombstone. Another member must notice that too.
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Sampled
     void shouldReportAForgottenTombstoneThatCompactionHasRemoved(boolean isTakenOver) {
         sendKeys(1, 0, STUCK);
         Listener first = member(small).start(message -> {

@@ -23,6 +23,7 @@ import io.tidemark.coordination.fixture.LinkProxy;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.testing.Sampled;
 import io.tidemark.transport.http.HttpAddress;
 import io.tidemark.transport.http.RawHttp;
 import io.tidemark.wire.FrameDescriptor;
@@ -124,6 +125,7 @@ final class ReadinessTest {
     @ParameterizedTest
     @ValueSource(strings = {"stopped", "crashed", "wiped"})
     @Tag("slow")
+    @Sampled
     void shouldBeReadyOnlyWhenTheNextBrokerMayStop(String how) throws IOException {
         try (Cluster cluster = new Cluster(root)) {
             Client client = startHoldable(cluster, 1).client();

@@ -105,6 +105,7 @@ class ReplicationModelTest {
         "FSYNCED,2,1,1,6",
         "FSYNCED,1,1,2,5"
     })
+    @Sampled(every = 3)
     void shouldKeepEveryInvariantInEveryOrderOfEvents(
             Durability durability, int isr, int records, int minIsr, int depth) {
         Search search = new Search(ModelWorld.Mistake.NONE, isr, records, minIsr, durability);

@@ -126,7 +126,7 @@ class OutboxFaultTest {
 
     @Test
     void shouldBillEachCommittedOrderOnce() throws Exception {
-        survive(FAULTS);
+        survive(Boolean.getBoolean("tidemark.long") ? FAULTS : FAULTS.subList(0, 3));
     }
 
     @Tag("long")

@@ -1,6 +1,5 @@
 package io.tidemark.jdbc;
 
-import org.apache.commons.dbcp2.BasicDataSource;
 import static io.tidemark.testing.VirtualThreads.await;
 import static io.tidemark.testing.VirtualThreads.get;
 import static io.tidemark.testing.VirtualThreads.repeatAndCancel;
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.commons.dbcp2.BasicDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;

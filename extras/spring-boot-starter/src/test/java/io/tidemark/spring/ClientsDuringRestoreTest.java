@@ -13,6 +13,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.TidemarkException;
+import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -116,7 +117,10 @@ final class ClientsDuringRestoreTest {
             });
             var connected = new CompletableFuture<Client>();
             BeforeRestore probe = new BeforeRestore(broker -> {
-                var unused = connected.completeAsync(() -> Client.connect(broker.address()));
+                ClientConfig waiting = ClientConfig.builder()
+                        .connectTimeout(TestDeadline.DEADLINE)
+                        .build();
+                var unused = connected.completeAsync(() -> Client.connect(broker.address(), waiting));
                 assertServesNobody(broker);
             });
             service("new")

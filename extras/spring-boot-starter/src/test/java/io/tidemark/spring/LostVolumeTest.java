@@ -187,6 +187,7 @@ final class LostVolumeTest {
     }
 
     @Test
+    @Tag("long")
     void shouldContinueAfterThreeLostVolumes() throws IOException, InterruptedException {
         loseThreeVolumes();
     }

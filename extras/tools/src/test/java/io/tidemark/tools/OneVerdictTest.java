@@ -45,7 +45,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "a copy is recognized by its inodes")
 class OneVerdictTest {
     private static final int ROUNDS =
-            Integer.getInteger("tidemark.verdict.rounds", Boolean.getBoolean("tidemark.long") ? 300 : 6);
+            Integer.getInteger("tidemark.verdict.rounds", Boolean.getBoolean("tidemark.long") ? 300 : 3);
     private static final LogConfig CONFIG =
             LogConfig.builder().segmentBytes(400_000).batchBytesMax(16_384).build();
     private static final LogStoreConfig STORE =

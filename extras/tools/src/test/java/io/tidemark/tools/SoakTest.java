@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 class SoakTest {
     @Test
+    @Tag("long")
     void shouldPassARoundOfOverlappingFaults() {
         CommandRun run = CommandRun.of("soak", "--minutes=0.001", "--seed=1031", "--faults=kill,one-way");
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class SimulatorTest {
     /** The number of runs that must count towards coverage. */
     private static final int SEEDS =
-            Integer.getInteger("tidemark.sim.seeds", Boolean.getBoolean("tidemark.long") ? 1000 : 2);
+            Integer.getInteger("tidemark.sim.seeds", Boolean.getBoolean("tidemark.long") ? 1000 : 1);
 
     /** The number of runs that reach every listed rare state together. */
     private static final int SEEDS_FOR_RARE_STATES = 150;
@@ -59,15 +59,12 @@ class SimulatorTest {
             310000853, 811231361, 811231497, 990200593, 990200723, 990400859, 1280
         };
         return Arrays.stream(seeds)
-                .skip(Math.max(
-                        0,
-                        seeds.length
-                                - Integer.getInteger(
-                                        "tidemark.sim.past", Boolean.getBoolean("tidemark.long") ? seeds.length : 1)));
+                .skip(Math.max(0, seeds.length - Integer.getInteger("tidemark.sim.past", seeds.length)));
     }
 
     @ParameterizedTest
     @MethodSource("pastFailures")
+    @Tag("long")
     void shouldPassSeedsThatOnceFailed(long seed) {
         assertEquals(0, Simulate.run("--seed", Long.toString(seed)));
     }

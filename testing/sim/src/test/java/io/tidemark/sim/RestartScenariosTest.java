@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("slow")
 final class RestartScenariosTest {
     private static final long MILLISECOND_NS = 1_000_000;
-    private static final int ROUNDS = Boolean.getBoolean("tidemark.long") ? 16 : 2;
+    private static final int ROUNDS = Boolean.getBoolean("tidemark.long") ? 16 : 1;
 
     @ParameterizedTest
     @CsvSource({"2, 1", "2, 2", "3, 1", "3, 2", "3, 3"})

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The contract behind PgBouncer in transaction mode, whose clients share two server connections. */
 @Tag("slow")
+@Tag("long")
 class PgBouncerTest extends ServiceSuite implements IdleContract {
     private static final Queue<TestServer> SERVERS = new ConcurrentLinkedQueue<>();
 

@@ -12,6 +12,7 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.RemoteLog;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.remote.s3.host.Zeros;
+import io.tidemark.testing.Sampled;
 import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.net.URI;
@@ -103,6 +104,7 @@ class EncryptionTest {
     /** The log began without the option, as it has if the policy comes later. */
     @ParameterizedTest
     @CsvSource({"managed, AES256, ''", "kms, aws:kms, &sseKmsKeyId=" + MinIo.KMS_KEY})
+    @Sampled
     void shouldEncryptAnArchiveInMinIo(String bucket, String sse, String key) throws InterruptedException {
         final String plain = MinIo.shared().newBucket(bucket);
         final String location = plain + "&sse=" + sse + key;

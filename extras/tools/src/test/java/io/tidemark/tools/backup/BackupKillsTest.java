@@ -86,10 +86,11 @@ final class BackupKillsTest {
     }
 
     @Test
+    @Tag("long")
     void shouldRestoreALostClusterFromADirectory() {
         location = directory.resolve("backup").toString();
 
-        restoreAndCheck(runAndDestroy(2), Boolean.getBoolean("tidemark.long") ? 15 : 3);
+        restoreAndCheck(runAndDestroy(2), 15);
     }
 
     @Test

@@ -46,7 +46,8 @@ final class ChangelogTest {
         assertEquals(
                 Set.of(version),
                 Set.copyOf(find(
-                        "tidemark(?:-[a-z-]+</artifactId>[\\s+]*<version>|-[a-z-]+:|-)(\\d[\\d.]+)", pages.toString())));
+                        "tidemark(?:-[a-z-]+</artifactId>[\\s+]*<version>|-[a-z-]+:|-)(\\d[\\d.]+)",
+                        pages.toString())));
     }
 
     @ParameterizedTest

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class BoundedMemoryTest {
     private static final int FACTOR = Integer.getInteger("tidemark.memory.factor", 1);
-    /** Four loads exist for both ports. Without {@code --long}, each of them runs on one. */
-    private static final String SAMPLE = "(?!(connections|replies)-kafka|(requests|reads)-native).*";
+    /** The loads that run without {@code --long}: some for each port of the broker, and those for the client. */
+    private static final String SAMPLE = "connections-native|requests-kafka|reads-kafka|producers|prefetch|senders";
 
     private static final String LOADS =
             System.getProperty("tidemark.memory.loads", Boolean.getBoolean("tidemark.long") ? ".*" : SAMPLE);
