@@ -93,6 +93,8 @@
     <!-- Options that the tests of one module need. -->
     <test.module.jvm/>
     <test.forks>1</test.forks>
+    <!-- Where @TempDir is. On a disk, the fsyncs of brokers and servers take a tenth of the tests' CPU time. -->
+    <test.directories>io.tidemark.testing.MemoryDisk</test.directories>
     <!-- The executions c2 and flag have JVMs of their own. A module with such tests sets the phase to "test", and
          names the tag here, so that the first execution leaves them out. -->
     <test.separate.tags/>
@@ -810,6 +812,7 @@
           <systemPropertyVariables>
             <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
             <junit.jupiter.execution.timeout.threaddump.enabled>true</junit.jupiter.execution.timeout.threaddump.enabled>
+            <junit.jupiter.tempdir.factory.default>${test.directories}</junit.jupiter.tempdir.factory.default>
             <test.halt.seconds>${test.halt.seconds}</test.halt.seconds>
           </systemPropertyVariables>
           <additionalClasspathElements>${test.support}/resources</additionalClasspathElements>
@@ -908,6 +911,7 @@
       </activation>
       <properties>
         <test.tags>any() | none()</test.tags>
+        <test.directories>org.junit.jupiter.api.io.TempDirFactory$Standard</test.directories>
         <test.timeout>2h</test.timeout>
         <test.halt.seconds>7500</test.halt.seconds>
         <test.fork.seconds>14400</test.fork.seconds>

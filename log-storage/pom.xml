@@ -13,6 +13,8 @@
   <description>A segmented, memory-mapped commit log on one disk, in the batch format of Kafka</description>
   <properties>
     <test.forks>2</test.forks>
+    <!-- The disk is the subject here. A test that does not need one says so itself. -->
+    <test.directories>org.junit.jupiter.api.io.TempDirFactory$Standard</test.directories>
     <test.separate.tags>c2 | flag</test.separate.tags>
     <test.c2.phase>test</test.c2.phase>
     <test.flag.phase>test</test.flag.phase>

@@ -20,8 +20,20 @@ public final class MemoryDisk implements TempDirFactory {
 
     /** Creates a directory. */
     public static Path createDirectory() throws IOException {
-        return Files.isWritable(SHARED_MEMORY) && SHARED_MEMORY.toFile().getUsableSpace() >= FREE_BYTES_MIN
+        return Files.isWritable(SHARED_MEMORY)
+                        && SHARED_MEMORY.toFile().getUsableSpace() >= FREE_BYTES_MIN
+                        && allowsPrograms()
                 ? Files.createTempDirectory(SHARED_MEMORY, "tidemark-test-")
                 : Files.createTempDirectory("tidemark-test-");
+    }
+
+    /** Some tests run scripts from their directory, and containers mount it with {@code noexec}. */
+    private static boolean allowsPrograms() throws IOException {
+        Path probe = Files.createTempFile(SHARED_MEMORY, "tidemark-test-", "");
+        try {
+            return probe.toFile().setExecutable(true) && Files.isExecutable(probe);
+        } finally {
+            Files.delete(probe);
+        }
     }
 }

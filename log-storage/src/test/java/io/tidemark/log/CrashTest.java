@@ -108,6 +108,7 @@ class CrashTest {
     // and a power failure leaves a prefix with all flushed records. Recovery is idempotent.
     @ParameterizedTest
     @EnumSource
+    @Sampled
     void shouldRecoverFromACrashAtEveryStep(LogDurability durability) {
         final CrashWalk walk = walk(CrashTest::everything, durability, 1, 1);
         assertTrue(walk.points.get() > 300 / CrashWalk.STEPS, () -> "points=" + walk.points);

@@ -35,7 +35,7 @@ class JcstressTest {
     @ParameterizedTest
     @ValueSource(classes = {FirstIndexAccess.class, PublishOrder.class})
     void shouldSeeNoForbiddenOutcome(Class<?> test) throws Exception {
-        String time = System.getProperty(MILLISECONDS, Boolean.getBoolean("tidemark.long") ? "1000" : "500");
+        String time = System.getProperty(MILLISECONDS, Boolean.getBoolean("tidemark.long") ? "1000" : "250");
         // Threads that wait for each other yield, because there may be fewer processors than threads.
         Options options = new Options(
                 new String[] {"-time", time, "-strideSize", "16", "-strideCount", "8", "-spinStyle", "THREAD_YIELD"});

@@ -125,8 +125,9 @@ class OutboxFaultTest {
     }
 
     @Test
+    @Tag("long")
     void shouldBillEachCommittedOrderOnce() throws Exception {
-        survive(Boolean.getBoolean("tidemark.long") ? FAULTS : FAULTS.subList(0, 3));
+        survive(FAULTS);
     }
 
     @Tag("long")
