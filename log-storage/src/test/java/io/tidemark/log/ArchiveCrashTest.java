@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @Tag("slow")
 class ArchiveCrashTest {
-    private static final int STRIDE = Boolean.getBoolean("tidemark.long") ? 1 : 7;
+    private static final int STRIDE = Boolean.getBoolean("tidemark.long") ? 1 : 13;
     private static final Path DATA = Path.of("/data");
     private static final TopicPartition NAME = DirectoryLayout.STANDALONE;
     private static final LogStoreConfig CONFIG =

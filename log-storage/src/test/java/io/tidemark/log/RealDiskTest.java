@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tidemark.testing.MemoryDisk;
+import io.tidemark.testing.Sampled;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -120,6 +121,7 @@ class RealDiskTest {
     @ParameterizedTest
     @ValueSource(strings = {"-Xmixed", "-Xcomp -XX:TieredStopAtLevel=1"})
     @Tag("both-modes")
+    @Sampled
     void shouldSurviveExternalTruncation(String options) throws IOException, InterruptedException {
         final List<String> before = List.of("env", "JDK_JAVA_OPTIONS=" + options);
         try (ForkedJvm jvm = ForkedJvm.start(before, root, RealDiskMain.class, List.of("cut", root.toString()))) {

@@ -23,6 +23,7 @@ import io.tidemark.client.ValueCodec;
 import io.tidemark.client.internal.CapturedLog;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metrics.Metric;
+import io.tidemark.testing.Sampled;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -110,6 +111,7 @@ class ListenerLossTest {
     // The handler is in record 2 or 6 from before the failure until the listener has noticed the loss.
     @ParameterizedTest
     @CsvSource({"3, false, DEFAULT, 2", "1, true, DEFAULT, 2", "1, false, EARLIEST, 6", "1, true, LATEST, 6"})
+    @Sampled(every = 3)
     void shouldFinishTheTurnAndDropTheLostRecords(int count, boolean isTransactional, OffsetReset policy, int slow)
             throws IOException {
         start(count);

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The faults of single members, with a cluster of three. */
 @Tag("slow")
+@Tag("long")
 @NeedsEtcd
 class EtcdClusterTest extends EnsembleContract {
     @TempDir

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** An outbox and an inbox on virtual threads that share one carrier. An interrupt closes such a thread's socket. */
 @Tag("slow")
+@Tag("long")
 class OutboxVirtualThreadsTest {
     private static final Topic<String> ORDERS = Topic.of("orders", ValueCodec.utf8());
 

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A host whose callers are virtual threads that share one carrier, and that are interrupted in their calls. */
 @Tag("slow")
+@Tag("long")
 class MachineVirtualThreadsTest {
     @Test
     void runScenarios(@TempDir Path directory) throws Exception {

@@ -22,6 +22,7 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the cluster commands, with valid and invalid input, against one broker. */
 @Tag("slow")
+@Order(1)
 class ClusterCommandsTest {
     @TempDir
     Path root = Path.of("");

@@ -36,6 +36,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -47,6 +48,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Real coordination servers are restarted from an earlier copy of their data directory. */
 @Timeout(300)
 @Tag("slow")
+@Order(1)
 class RestoredStoreTest {
     private static final Duration WAIT = TestDeadline.DEADLINE;
 

@@ -76,6 +76,7 @@ final class ReleaseIT {
     }
 
     @Test
+    @Tag("long")
     void shouldMeetTheRulesOfMavenCentral() throws Exception {
         Path maven = Files.createDirectory(directory.resolve("bin")).resolve("mvn");
         assertTrue(Files.writeString(maven, MAVEN_WITHOUT_A_BUILD).toFile().setExecutable(true));

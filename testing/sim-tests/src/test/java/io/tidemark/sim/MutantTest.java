@@ -7,21 +7,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the simulator detects the deliberate bugs in {@code mutants.txt}: one for each part of the protocol, or
- * all with {@code -Dtidemark.long=true}.
+ * Checks that the simulator detects the deliberate bugs in {@code mutants.txt}: a sample, or all with
+ * {@code -Dtidemark.long=true}.
  */
 @Tag("slow")
 class MutantTest {
-    private static final List<String> SAMPLE = List.of(
-            "acknowledge-before-commit",
-            "high-watermark-over-stored-isr-only",
-            "elect-after-loss",
-            "clean-marker-without-a-flush",
-            "group-reply-before-commit",
-            "tombstone-removed-before-all-have-cleaned",
-            "write-without-guard",
-            "trim-before-the-manifest",
-            "marker-before-the-decision-commits");
+    private static final List<String> SAMPLE =
+            List.of("high-watermark-over-stored-isr-only", "elect-after-loss", "group-reply-before-commit");
 
     @Test
     void shouldKillTheSelectedMutants() {

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 @Tag("long")
+@Tag("long")
 class BackupVirtualThreadsTest {
     @Test
     void shouldRunTheScenarios(@TempDir Path directory) throws IOException, InterruptedException {

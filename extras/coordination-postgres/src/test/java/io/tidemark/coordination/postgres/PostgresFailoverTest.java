@@ -42,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Crashes, standbys and restores. */
 @Tag("slow")
+@Tag("long")
 class PostgresFailoverTest {
     /** Outlasts a restart on a busy machine. */
     private static final Duration LONG_TTL = Duration.ofSeconds(40);

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * tidemark.memory.factor} multiplies the sizes. {@code tidemark.memory.loads} is a regular expression for the loads.
  */
 @Tag("slow")
+@Order(1)
 class BoundedMemoryTest {
     private static final int FACTOR = Integer.getInteger("tidemark.memory.factor", 1);
     /** The loads that run without {@code --long}: some for each port of the broker, and those for the client. */

@@ -46,6 +46,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -53,6 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Moves running brokers between a real ZooKeeper and a real etcd, through the commands and the Java API. */
 @Tag("slow")
 @NeedsEtcd
+@Order(1)
 class LiveMoveTest {
     private static CoordinationServers servers;
 

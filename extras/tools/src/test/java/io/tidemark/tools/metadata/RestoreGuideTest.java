@@ -32,12 +32,14 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of docs/operations/backup.md for a service with one embedded broker. */
 @Tag("slow")
+@Order(1)
 class RestoreGuideTest {
     private static final String DATA = "/var/lib/orders/tidemark";
     private static final Topic<String> INVOICES = Topic.of("invoices", ValueCodec.utf8());
