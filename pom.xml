@@ -51,7 +51,7 @@
          keep getting the newest code. ./release sets it. -->
     <revision>0.1.0-SNAPSHOT</revision>
     <!-- The release that the build reports. It is the changelog's first number with -dev, which ./release removes. -->
-    <tidemark.release>0.9.0-dev</tidemark.release>
+    <tidemark.release>0.10.0-dev</tidemark.release>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>

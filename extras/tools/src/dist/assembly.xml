@@ -41,7 +41,6 @@
       <directory>../..</directory>
       <outputDirectory/>
       <includes>
-        <include>CHANGELOG-EARLIER.md</include>
         <include>CHANGELOG.md</include>
         <include>CONTRIBUTING.md</include>
         <include>LICENSE</include>

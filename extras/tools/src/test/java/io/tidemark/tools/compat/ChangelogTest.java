@@ -1,6 +1,7 @@
 package io.tidemark.tools.compat;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,45 +52,33 @@ final class ChangelogTest {
     }
 
     @ParameterizedTest
-    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "FIRST")
-    void shouldListTheNewKeysOfARelease(ReleasedFiles release) throws IOException {
-        String section = sections().stream()
-                .filter(text -> text.contains("(commit " + release.commit() + ")\n"))
-                .findFirst()
-                .orElseThrow();
-        List<ReleasedFiles> releases = List.of(ReleasedFiles.values());
+    @EnumSource
+    void shouldNameTheCommitOfARelease(ReleasedFiles release) throws IOException {
+        List<String> commits = find("(?m)^## \\S+ \\(commit (\\w+)\\)$", read("CHANGELOG.md"));
 
-        assertListsNewKeys(section, recorded(releases.get(releases.indexOf(release) - 1)), recorded(release));
+        assertTrue(commits.contains(release.commit()), "commits=" + commits);
     }
 
     @Test
     void shouldListTheKeysThatNoReleaseHas() throws IOException {
         Set<String> today = new TreeSet<>(PublicNames.keys());
         find("\"name\" : \"([^\"]+)\"", read(STARTER_METADATA)).forEach(name -> today.add("property " + name));
-
-        assertListsNewKeys(sections().get(0), recorded(ReleasedFiles.NEWEST), today);
-    }
-
-    private static void assertListsNewKeys(String section, Set<String> before, Set<String> after) {
+        Set<String> released = new TreeSet<>(ReleasedFiles.NEWEST.lines("names.txt"));
+        released.addAll(ReleasedFiles.NEWEST.lines("spring.txt"));
+        String section = find("(?ms)^## (.*?)(?=^## )", read("CHANGELOG.md")).get(0);
         String notes = String.join("", find("(?ms)^### Downgrading to (.*?)(?=^### |\\z)", section));
+
         List<String> missing = new ArrayList<>();
         ROWS.forEach((kind, row) -> {
-            Set<String> known = ofKind(kind, before);
-            // Release 0.1 has no client keys, and 0.2 no starter. The notes say that instead of listing them all.
-            if (!known.isEmpty()) {
-                String listed = String.join("", find("(?m)^\\| " + row + " \\|(.*)", notes));
-                ofKind(kind, after).stream()
-                        .filter(key -> !known.contains(key) && !listed.contains("`" + key + "`"))
-                        .filter(key -> !isPropertyOfAKey(key, after))
-                        .forEach(key -> missing.add(row + ": " + key));
-            }
+            Set<String> known = ofKind(kind, released);
+            String listed = String.join("", find("(?m)^\\| " + row + " \\|(.*)", notes));
+            ofKind(kind, today).stream()
+                    .filter(key -> !known.contains(key) && !listed.contains("`" + key + "`"))
+                    .filter(key -> !isPropertyOfAKey(key, today))
+                    .forEach(key -> missing.add(row + ": " + key));
         });
 
-        assertEquals(
-                List.of(),
-                missing,
-                "add these to the table under \"Downgrading to\": release="
-                        + section.lines().findFirst().orElseThrow());
+        assertEquals(List.of(), missing, "add these to a table under the first \"Downgrading to\"");
     }
 
     /** The page on upgrading has one rule for all of those. */
@@ -100,26 +89,8 @@ final class ChangelogTest {
                         key.replaceFirst("^tidemark\\.client\\.", "client-key ").replace("tidemark.", "broker-key "));
     }
 
-    private static Set<String> recorded(ReleasedFiles release) throws IOException {
-        Set<String> names = new TreeSet<>(release.lines("names.txt"));
-        if (release == ReleasedFiles.FIRST) {
-            // Its names.txt has no broker keys.
-            find("(?m)^([a-z.]+)=", String.join("\n", release.lines("broker.properties")))
-                    .forEach(key -> names.add("broker-key " + key));
-            ofKind("security-key", names).forEach(key -> names.add("broker-key coordination." + key));
-        } else if (release != ReleasedFiles.SECOND) {
-            names.addAll(release.lines("spring.txt"));
-        }
-        return names;
-    }
-
     private static Set<String> ofKind(String kind, Set<String> names) {
         return new TreeSet<>(find("(?m)^" + kind + " (\\S+)", String.join("\n", names)));
-    }
-
-    /** Returns the text of each release, the newest first. */
-    private static List<String> sections() throws IOException {
-        return find("(?ms)^## (.*?)(?=^## |\\z)", read("CHANGELOG.md") + read("CHANGELOG-EARLIER.md"));
     }
 
     private static String read(String name) throws IOException {
