@@ -322,7 +322,7 @@ final class TidemarkListenerAutoConfigurationTest {
     @Test
     void shouldShowTheMethodForSeveralTypesInTheGuide() throws IOException {
         String source = Files.readString(Path.of("src/test/java/io/tidemark/spring/OrderEvents.java"));
-        String guide = Files.readString(Path.of("../../docs/guide/spring-boot.md"));
+        String guide = Files.readString(Path.of("../../docs/reference/listeners.md"));
         assertTrue(guide.contains(source.substring(source.indexOf("@Service"))));
     }
 

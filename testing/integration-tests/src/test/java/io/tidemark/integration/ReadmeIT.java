@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the programs and commands of the README and the tutorial in Bash, on the packaged jars. */
+/** Runs the programs and commands of the README, the tutorial and the listener's guide on the packaged jars. */
 @Tag("slow")
 final class ReadmeIT {
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
@@ -99,6 +99,16 @@ final class ReadmeIT {
         run(page.replace("/tmp/", checkout.toRealPath() + "/"));
 
         assertFalse(Files.exists(checkout.resolve("tidemark-tutorial")), "the tutorial did not clean up");
+    }
+
+    @Test
+    @Tag("long")
+    void shouldRunTheServiceWithAListener() throws Exception {
+        String page = Files.readString(ROOT.resolve("docs/guide/listeners.md"));
+
+        run(page.replace("19092", String.valueOf(FreePorts.next())));
+
+        assertFalse(Files.exists(checkout.resolve("billing-data")), "the page did not clean up");
     }
 
     /** Saves the page's {@code java} blocks, runs its {@code sh} blocks and checks its {@code text} blocks. */
