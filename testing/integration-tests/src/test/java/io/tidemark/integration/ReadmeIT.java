@@ -32,7 +32,7 @@ final class ReadmeIT {
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
     private static final long TIMEOUT_SECONDS = 240;
     private static final Pattern BLOCK = Pattern.compile("(?s)```(java|sh|text)\n(.*?)```");
-    private static final Pattern DEMO_OUTPUT = Pattern.compile("(?s)```text\n[^`]*result: OK");
+    private static final Pattern DEMO_OUTPUT = Pattern.compile("(?s)```text\n[^`]*result: OK\n```");
     private static final Pattern PORT = Pattern.compile("\\b1\\d{4}\\b");
     private static final String SIMULATION = "(?m)^\\./tidemark simulate .*\n";
     private static final String END_OF_BLOCK = "end-of-block";
@@ -62,12 +62,15 @@ final class ReadmeIT {
 
     @Test
     void shouldRunTheReadme() throws Exception {
+        String readme = Files.readString(ROOT.resolve("README.md"));
+        String demo =
+                DEMO_OUTPUT.matcher(readme).results().findFirst().orElseThrow().group();
         // The demo's figures differ from run to run, and so do the brokers that it names.
-        String page = DEMO_OUTPUT
-                .matcher(Files.readString(ROOT.resolve("README.md")))
-                .replaceFirst(output -> output.group().replaceAll("\\(.*\\)|(?<=of the kill, ).*|\\d[\\d,.]*", "..."));
+        String expected = demo.replaceAll("\\(.*\\)|(?<=of the kill, ).*|\\d[\\d,.]*", "...");
 
-        run(page
+        run(readme.replace(demo, "")
+                // The demo's command is in the last block before the first program, and its output further down.
+                .replaceFirst("(?=```java)", expected + "\n")
                 // The build that runs this test has built and tested the jars.
                 .replaceAll("(?m)^(mvn|\\./verify) .*\n", "")
                 .replaceAll(SIMULATION, "")
