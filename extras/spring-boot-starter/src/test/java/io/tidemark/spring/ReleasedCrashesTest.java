@@ -130,7 +130,7 @@ final class ReleasedCrashesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"e42eb1bf", "6178acfc", "321b01bc"})
+    @ValueSource(strings = {"e42eb1bf", "6178acfc", "321b01bc", "98115167"})
     void shouldGiveTheFatalRecordOnlyItsLastAttempt(String commit, @TempDir Path directory) throws IOException {
         extract(Path.of("../tools/src/test/resources/released", commit, "crashes.zip"), directory);
         application(directory, Billing.class).run(context -> {

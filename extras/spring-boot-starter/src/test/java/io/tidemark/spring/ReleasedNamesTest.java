@@ -40,7 +40,7 @@ final class ReleasedNamesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"99287f3b", "3d9007b3", "a8016c0d", "e42eb1bf", "6178acfc", "321b01bc"})
+    @ValueSource(strings = {"99287f3b", "3d9007b3", "a8016c0d", "e42eb1bf", "6178acfc", "321b01bc", "98115167"})
     void shouldKeepEveryName(String commit) throws IOException {
         Set<String> missing = new TreeSet<>(
                 Files.readAllLines(Path.of("../tools/src/test/resources/released", commit, "spring.txt")));

@@ -18,7 +18,8 @@ enum ReleasedFiles {
     FIFTH("a8016c0d"),
     SIXTH("e42eb1bf"),
     SEVENTH("6178acfc"),
-    EIGHTH("321b01bc");
+    EIGHTH("321b01bc"),
+    NINTH("98115167");
 
     static final ReleasedFiles NEWEST = values()[values().length - 1];
 

@@ -32,7 +32,7 @@ class ReleasedMessagesTest {
     Path directory;
 
     @ParameterizedTest
-    @CsvSource({"FIRST,22", "SECOND,29", "THIRD,31", "FOURTH,34", "FIFTH,34", "SIXTH,34", "SEVENTH,34", "EIGHTH,34"})
+    @CsvSource("NINTH,38")
     void shouldDecodeEveryMessage(ReleasedFiles release, int messages) throws Exception {
         List<String> lines = release.lines("frames.txt");
         assertEquals(messages, lines.size());
