@@ -27,7 +27,11 @@ final class Backlog {
     private volatile @Nullable TidemarkException readFailure;
     private boolean isPaused;
 
-    /** How long new records may use the workers before the next copy does. Failures are often slow timeouts. */
+    /**
+     * How long new records may use the workers before the next copy does. It starts at the duration of this backlog's
+     * last turn. If the two merely alternated on one worker, a copy that times out after 2 s would follow each slice of
+     * 50 ms, and the new records would get about 2 % of the time.
+     */
     private long owedNs;
 
     Backlog(

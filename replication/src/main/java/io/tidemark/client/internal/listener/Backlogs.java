@@ -130,7 +130,11 @@ final class Backlogs implements RecordHandler {
         needsCommitted = true;
     }
 
-    /** Reads the commits of new partitions. One that has a position has no open transaction for which this waits. */
+    /**
+     * Reads the commits of the new partitions that have a position. The consumer has read their offsets, so no open
+     * transaction holds those. Asking for another partition could block the dispatcher for the 15 s until the
+     * transaction of a killed owner times out.
+     */
     void readCommitted(long nowNs) {
         needsCommitted = needsCommitted
                 && active.values().stream()
@@ -213,7 +217,8 @@ final class Backlogs implements RecordHandler {
     long limit(long bytesMax, long nowNs) {
         final Collection<Backlog> all = active.values();
         shareBytes = bytesMax;
-        // Each worker can have a full backlog, and there is still room for the records of other partitions.
+        // With a share of 10 MiB, four workers and many partitions, a backlog gets 2 MiB. Four partitions with slow
+        // handlers then leave 2 MiB for the records of the others.
         final int parts = Math.min(assigned.size(), tasks.threadsMax()) + 1;
         partitionBytes = Math.max(PARTITION_BYTES_MIN, Math.min(PARTITION_BYTES_MAX, shareBytes / parts));
         final Ordering.Limits limits = new Ordering.Limits(limitBytes(), usedBytes >= shareBytes);
@@ -240,7 +245,10 @@ final class Backlogs implements RecordHandler {
         return waitNs;
     }
 
-    /** Above the share, only an empty backlog gets a record. */
+    /**
+     * Above the share, only an empty backlog gets a record. That takes a limit of 2 bytes, because a paused partition
+     * resumes below half of its limit.
+     */
     private long limitBytes() {
         return usedBytes >= shareBytes && !isFull() ? 2 : partitionBytes;
     }

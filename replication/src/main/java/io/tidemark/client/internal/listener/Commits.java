@@ -16,9 +16,11 @@ import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The periodic commits of a listener, of which one is in flight at a time, and the last commit of an assignment. A
- * transactional listener makes no periodic ones, because a late one could overwrite the offset of a later transaction.
+ * The periodic commits of a listener, of which one is in flight at a time, and the last commit of an assignment.
  * Dispatcher's thread only.
+ *
+ * <p>A transactional listener makes no periodic ones. If a commit of offset 100 arrived after the transaction that
+ * commits 150, the next owner would repeat the sends of 50 records.
  */
 final class Commits {
     private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -63,7 +65,8 @@ final class Commits {
                 report.onCommitted(null, nowNs);
             }
         } catch (CompletionException e) {
-            // A commit that has timed out may still be stored.
+            // A commit that has timed out may still be stored. If it has moved the offset from 20 to 30, and a loss
+            // takes the listener back to 20, that offset must not be left out as unchanged.
             stored.clear();
             report.onCommitted(Objects.requireNonNullElse(e.getCause(), e), nowNs);
         }

@@ -22,6 +22,11 @@ import org.jspecify.annotations.Nullable;
  *       run in {@link Isolation}, and a dead letter needs at least one of those.
  * </ol>
  *
+ * <p>Suppose that record 1,234 ends the process, the committed offset is 1,200, and a record has three attempts. The
+ * first crash names no record. The second owner handles one record at a time, and stores the end 1,235 with one crash
+ * before it dies. The next two owners run that record in isolation, and store two and three crashes. The fifth makes it
+ * a dead letter without calling the handler. Without the marks, every owner would begin at the first attempt.
+ *
  * <p>If the partition is ordered by key, every step has one record and runs beside those of other keys. While keys are
  * open, the {@link Progress} holds the mark, with the crashes of each key. A crash then counts against all running
  * records, and isolating 64 records of 1 s would stop the client for a minute. So if they have the attempts for it,
@@ -155,7 +160,11 @@ final class CrashSearch {
         needsMark = false;
     }
 
-    /** A process that is killed again and again while it waits for a service must not blame the record. */
+    /**
+     * Forgets the crashes of a record that has failed with a temporary error. If a liveness probe kills the process
+     * three times while the handler waits for its database, a good record would otherwise have used three attempts and
+     * become a dead letter.
+     */
     void onTemporaryError(long offset) {
         crashes.remove(offset);
     }

@@ -25,6 +25,11 @@ record ErrorRules(List<Rule> rules) {
     /** One rule of the application. */
     record Rule(Predicate<? super Throwable> test, Retry.Cause cause) {}
 
+    /**
+     * If no rule matches, a codec's exception is final, because the same bytes would fail again. That does not hold for
+     * a connection error: if a schema registry is down for a minute, every record of that minute would become a dead
+     * letter. Nor does it hold for an {@link Error} such as a lack of memory, which uses an ordinary attempt.
+     */
     Retry.Cause classify(Throwable error, boolean isFromCodec) {
         for (Rule rule : rules) {
             if (matches(rule.test, error)) {

@@ -151,7 +151,7 @@ final class KeyOrdering implements Ordering {
         return !scans.isActive();
     }
 
-    /** Copies in the retry topic are kept and finished first, because the group has committed their originals. */
+    /** Keeps the copies of the retry topic and finishes them first, as {@link PartitionOrdering#onRecordsLost} does. */
     @Override
     public void onRecordsLost(long from, long nowNs) {
         final OffsetAndMetadata position = consumer().positionWithEpoch(name);
@@ -248,7 +248,10 @@ final class KeyOrdering implements Ordering {
         return turn;
     }
 
-    /** Retries and other keys alternate, so that keys which keep failing cannot take every turn. */
+    /**
+     * Retries and other keys alternate. If 100 keys keep failing after 1 s each, a single worker always finds one whose
+     * backoff has ended, and would never get to another key.
+     */
     private @Nullable OpenKey nextKey(boolean mayRetry, long nowNs) {
         final boolean retries = mayRetry && keys.hasRetry(nowNs) && !(lastWasRetry && has(Work.NEW, nowNs));
         lastWasRetry = retries;
@@ -313,9 +316,14 @@ final class KeyOrdering implements Ordering {
             scans.tick(hasEnoughWaiting(limits.bytesMax()), limits.isShort(), nowNs);
         }
         openKeys = keys.size();
+        // With 256 workers, slow handlers alone can keep the most keys open. That is no failure.
         reportBlocked(isBlocked && (!mayFail() || 2 * keys.failing() > keys.size()), nowNs);
     }
 
+    /**
+     * Frees memory for the partitions that can run. A blocked partition keeps its first waiting record. Without one it
+     * would no longer count as blocked, and would fetch the dropped records again at once.
+     */
     private void freeStalled(boolean isBlocked, long nowNs) {
         keys.forgetStalled(nowNs);
         if (isBlocked && cursor.size() > 1 && !scans.isActive()) {

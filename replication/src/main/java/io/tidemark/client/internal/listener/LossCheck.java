@@ -5,9 +5,14 @@ import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.log.TopicPartition;
 
 /**
- * Makes a paused partition read once after each election, because only a read reveals lost records. Otherwise a
- * listener could retry for ever a record that the log no longer has. The buffered records stay unless the leader
- * reports their loss: retention may have deleted them meanwhile. Dispatcher's thread only.
+ * Makes a paused partition read once after each election, because only a read reveals lost records. Dispatcher's thread
+ * only.
+ *
+ * <p>Suppose that record 4 keeps failing, so that its partition is paused, and a power failure ends the log at 2.
+ * Without the check, the listener could retry the lost record for ever, and never see the new ones from offset 2 on.
+ *
+ * <p>The buffered records stay unless the leader reports their loss. Dropping them and fetching them again would also
+ * be a check, but would lose those that retention has deleted meanwhile.
  */
 final class LossCheck {
     private int checkedEpoch;

@@ -48,8 +48,10 @@ final class OpenKey {
     }
 
     /**
-     * A running handler keeps its lost record until it returns. The key is missing from the position of the loss
-     * meanwhile, so that it cannot take a new record too early.
+     * A running handler keeps its lost record until it returns, and the key is missing from the position of the loss
+     * meanwhile. Suppose that the handler hangs in record 6, the log loses the records from 5 on, and a new record of
+     * the key gets offset 8. If the queue took it now, the end of the turn would drop it with everything from 5 on, and
+     * it would never be handled.
      */
     void onRecordsLost(OffsetAndMetadata position) {
         queue.onRecordsLost(position.offset());

@@ -28,7 +28,11 @@ final class Outputs implements AutoCloseable {
     private static final long BUFFER_BYTES = 4 << 20;
     private static final long COMMIT_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Reports a transaction that may have committed. Only the group's offsets can tell. */
+    /**
+     * Reports a transaction that may have committed. If it covers the records from 100 to 149, repeating them could
+     * store their sends twice, and continuing at 150 could lose those sends. Only the group's offsets can tell, so the
+     * dispatcher joins again and continues at them.
+     */
     static final class UnknownOutcomeException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

@@ -24,7 +24,11 @@ final class PartitionOrdering implements Ordering {
     /** Null until the committed offset's metadata is read. */
     private @Nullable CrashSearch search;
 
-    /** Whether the consumer has passed a marker, which no transaction of this listener has committed yet. */
+    /**
+     * Whether the consumer's position has moved without a record, so that a transactional listener needs a turn without
+     * records to commit it. If the last record is at 9 and its marker at 10, the group could otherwise stay at offset
+     * 10, with a lag of 1 until the next record. The same turn commits the first offset of a loss.
+     */
     private boolean hasSkipped;
 
     PartitionOrdering(TopicPartition name, Turn.Context context, ListenerReport report) {
@@ -75,7 +79,11 @@ final class PartitionOrdering implements Ordering {
         hasSkipped = settings.isTransactional();
     }
 
-    /** Copies in the retry topic are kept and finished first, because the group has committed their originals. */
+    /**
+     * Keeps the copies of the retry topic and finishes them first. The group has committed their originals, so after a
+     * power failure the copy in memory may be all that is left of a record's retries. Dropping it would leave the
+     * record neither handled nor a dead letter.
+     */
     @Override
     public void onRecordsLost(long from, long nowNs) {
         hasSkipped = settings.isTransactional();
@@ -118,7 +126,11 @@ final class PartitionOrdering implements Ordering {
         return queue.turn() != null || isReady(nowNs) ? 1 : 0;
     }
 
-    /** Frees the records of a partition that waits for a retry. The consumer fetches them again when that is due. */
+    /**
+     * Frees the records of a partition that waits for a retry, if the listener is short of memory. The consumer fetches
+     * them again when the retry is due. With a share of 8 MiB, eight failing partitions that hold 1 MiB each would
+     * otherwise limit all others to one record at a time.
+     */
     @Override
     public void tidy(Limits limits, long nowNs) {
         if (queue.turn() != null) {
@@ -194,6 +206,7 @@ final class PartitionOrdering implements Ordering {
             return null;
         }
         final Turn running = queue.currentTurn();
+        // The turn's transaction may commit offset 150 at any moment, and a commit of 100 must not follow it.
         if (running != null
                 && (running.records().isEmpty() || (settings.isTransactional() && !running.preventCommit()))) {
             return null;
@@ -203,9 +216,13 @@ final class PartitionOrdering implements Ordering {
         if (next == null) {
             return null;
         }
+        // If a handler calls System.exit and a shutdown hook closes the listener, the mark must stay. The record would
+        // otherwise end one process after the other, and never use an attempt.
         if (isLast && (running == null || !running.isExiting())) {
             return Positions.with(next, search.lastMetadata(next.offset(), unfinished != null));
         }
+        // A periodic commit repeats the mark of a running step. Otherwise it could erase the crash that the step has
+        // stored in advance, and a record that takes a second to end its process might never be found.
         final CrashSearch.Mark mark = running == null ? null : running.mark();
         return Positions.with(
                 next, mark == null ? search.metadata() : mark.position().metadata());

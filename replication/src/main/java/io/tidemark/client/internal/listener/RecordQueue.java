@@ -160,6 +160,8 @@ final class RecordQueue {
 
     /** Returns the memory that the record needs. */
     long add(ConsumedRecord record) {
+        // Suppose that record 4 has used two attempts, a rebalance drops it, and a power failure replaces it. The
+        // consumer starts at 4 and so reports no loss. Only the epoch shows that the attempts were another record's.
         if (retryEpoch >= 0 && retryEpoch != record.leaderEpoch() && records.isEmpty() && currentTurn() == null) {
             retry = null;
         }
@@ -238,7 +240,10 @@ final class RecordQueue {
         }
     }
 
-    /** Drops the records. Keeps the retries, because the partition may come back with the same first record. */
+    /**
+     * Drops the records. Keeps the retries, because the partition may come back with the same first record. If its
+     * attempts and backoffs take a minute and the group rebalances every 30 s, it would otherwise never use them up.
+     */
     void clear() {
         // A revocation has abandoned every turn, except one that a lack of memory kept from reaching a worker.
         turn = currentTurn() == null ? turn : null;
@@ -303,6 +308,8 @@ final class RecordQueue {
         forgetRetryUnlessAt(offset);
         final int splitMax = sizes.begin(offset);
         final Retry waiting = retry;
+        // A record that has failed runs alone, except in a batch that a temporary error has halved. If 100 records time
+        // out and 50 would not, the size would otherwise alternate between 100 and 1.
         final boolean isAlone = waiting != null && (waiting.attempts() > 0 || !sizes.isHalved());
         return isAlone ? 1 : due(Math.min(splitMax, search.recordsMax(offset, nowNs)));
     }
@@ -402,7 +409,8 @@ final class RecordQueue {
                 retry = delayed;
                 fail(Retry.Cause.OUTAGE, sendFailure, ended, nowNs);
             } else if (isRejected && taken.size() > 1) {
-                // Each record gets its own turn, and none uses an attempt yet.
+                // The failure does not say whose send was rejected. If the seventh of 50 records has sent one that is
+                // too large, the first must not use an attempt for it. So each record gets its own turn.
                 sizes.singlesBelow(taken.get(taken.size() - 1).offset() + 1);
             } else {
                 fail(isRejected ? Retry.Cause.HANDLER : Retry.Cause.OUTAGE, sendFailure, ended, nowNs);

@@ -56,7 +56,8 @@ public final class Resend {
     /** Sends one record at a time, so that a failure leaves no later one sent and not deleted. */
     private void move(Producer producer, List<ConsumedRecord> records) {
         if (!options.keeps()) {
-            // Deletes nothing, but fails if the deletion after the sends would be denied.
+            // Deletes nothing, but fails if the deletion after the sends would be denied. Each run without that right
+            // would otherwise send the same dead letters again, up to 500 of them.
             client.admin().deleteRecords(topic, records.get(0).partition(), 0);
         }
         int count = 0;

@@ -26,7 +26,7 @@ record Retry(
     private static final long BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long OUTAGE_BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(5);
 
-    /** For the retries that have no limit. */
+    /** For the retries that have no limit, which would spin with a backoff of zero. */
     private static final long BACKOFF_MIN_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** One outage is ordinary, because a rebalance or a failover can abort a transaction. */

@@ -109,8 +109,12 @@ final class RetryTopic {
     }
 
     /**
-     * Returns how long a copy must still wait, which a wrong clock cannot make longer than its delay. A changed delay
-     * applies to all records of its partition, so that none waits behind one that is due later.
+     * Returns how long a copy must still wait. That is at most its delay, even if the member that wrote it had a clock
+     * that was an hour ahead.
+     *
+     * <p>The partition's current delay applies, and the one in the copy only if the partition no longer has one. If a
+     * deployment shortens a delay from an hour to a minute, the new copies would otherwise wait for up to an hour
+     * behind the old ones.
      */
     long waitNs(ConsumedRecord copy) {
         final History history = History.of(copy, settings);

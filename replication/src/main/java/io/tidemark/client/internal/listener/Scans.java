@@ -189,7 +189,8 @@ final class Scans {
             return 0;
         }
         if (record.leaderEpoch() > cursor.epoch() && cursor.epoch() >= 0) {
-            // It has replaced a lost record, and earlier ones of its key may have done the same.
+            // If the cursor has passed offset 59 in epoch 4, a record of epoch 5 at 57 has replaced a lost one. Its key
+            // may also have a new record at 55, below the start of the scan, which this one must not overtake.
             abort(nowNs);
             return 0;
         }
@@ -253,7 +254,8 @@ final class Scans {
         if (policy == OffsetReset.EARLIEST
                 || policy == OffsetReset.LATEST
                 || context.settings().holdsCopies()) {
-            // The consumer's reset to the end would also skip the retained records of every key in the scan.
+            // Suppose that a key is missing from 100, the log now starts at 300, and the cursor is at 1,000. A reset to
+            // the end would complete the scan, and its keys would skip their records from 300 to 999.
             report.onDeleted(name, offset, failure.logStartOffset());
             consumer().seek(name, failure.logStartOffset());
             return true;

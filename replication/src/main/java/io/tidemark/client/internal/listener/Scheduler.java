@@ -102,7 +102,9 @@ final class Scheduler {
             // The error may have followed the commit.
             throw new Outputs.UnknownOutcomeException(error);
         }
-        // Such a step's mark could blame its record for a later crash. A transactional step has replaced it itself.
+        // A step stores a crash in advance. If the handler throws at record 40 and the process is killed during the
+        // backoff, the next owner would count that crash against record 40. After an isolated turn, the same holds for
+        // a crash in the handlers that were kept waiting. A transactional step has replaced its mark itself.
         if (!settings.isTransactional() && (turn.isIsolated() || (turn.isStep() && turn.finished() == 0))) {
             staleMarks.add(backlog);
             hasEndedIsolation |= turn.isIsolated();

@@ -218,6 +218,8 @@ final class Turn implements Runnable {
             }
             count += attempts.size();
             handled.lazySet(count);
+            // Once record 3 has sent something, the offset stays at 3 until the turn has ended and all its sends are
+            // acknowledged. If 4 were committed sooner, a crash could lose that send.
             if (sentBytes == 0) {
                 completed.lazySet(count);
             }

@@ -1,11 +1,23 @@
 package io.tidemark.client.internal.listener;
 
-/** Limits the turns of a failing partition, to find a bad record or a size that fits. Dispatcher's thread only. */
+/**
+ * Limits the turns of a failing partition, to find a bad record or a size that fits. Dispatcher's thread only.
+ *
+ * <p>Suppose that batches have 8 records, and that the handler throws for any batch with record 5. The batch from 0 to
+ * 7 fails, 0 to 3 succeeds, 4 to 7 and then 4 to 5 fail, and 4 succeeds. Only when record 5 fails alone does it use an
+ * attempt. If a failed batch used the attempts of its records, seven good ones would become dead letters.
+ */
 final class TurnSizes {
-    /** A halved size doubles after about this many batches, because most failures do not depend on the size. */
+    /**
+     * A halved size doubles after about this many batches, because most failures do not depend on the size. If it
+     * lasted for 32 and one call in 20 failed at random, it would usually be halved again first.
+     */
     private static final long BATCHES_PER_SIZE = 2;
 
-    /** Applies instead if the doubled size has failed at once, because each further try may cost a timeout. */
+    /**
+     * Applies instead if the doubled size has failed at once. If 50 records fit into the handler's timeout and 100 do
+     * not, every third call would otherwise wait for that timeout.
+     */
     private static final long BATCHES_AT_LIMIT = 32;
 
     private final int batchSize;

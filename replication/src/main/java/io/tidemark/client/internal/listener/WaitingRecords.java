@@ -84,8 +84,10 @@ public final class WaitingRecords {
     }
 
     /**
-     * Returns false if the log may have lost records below the position. A listener does not notice that while its
-     * first copy waits, and the offsets that it has finished may by then hold new copies, which have a later epoch.
+     * Returns false if the log may have lost records below the position. Suppose that the listener has finished the
+     * copies below 30, and reads nothing while the next one waits for its delay. A power failure ends the log at 20,
+     * and new copies fill it up to 35. Deleting below 30 would remove ten copies that were never retried. Their later
+     * epoch reveals them.
      */
     private boolean isInLog(TopicPartition partition, OffsetAndMetadata position) {
         final int epoch = epochBefore.applyAsInt(partition, position.offset());
