@@ -229,6 +229,19 @@
           <version>${spring6.version}</version>
           <scope>test</scope>
         </dependency>
+        <!-- OutboxStartTest starts a servlet container with these two. -->
+        <dependency>
+          <groupId>org.springframework</groupId>
+          <artifactId>spring-web</artifactId>
+          <version>${spring6.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.tomcat.embed</groupId>
+          <artifactId>tomcat-embed-core</artifactId>
+          <version>10.1.55</version>
+          <scope>test</scope>
+        </dependency>
         <dependency>
           <groupId>org.hibernate.orm</groupId>
           <artifactId>hibernate-core</artifactId>

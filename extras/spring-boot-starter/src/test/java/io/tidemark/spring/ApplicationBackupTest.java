@@ -274,7 +274,10 @@ final class ApplicationBackupTest {
         }
     }
 
-    @SpringBootTest(classes = Application.class, properties = "spring.main.banner-mode=off")
+    @SpringBootTest(
+            classes = Application.class,
+            webEnvironment = SpringBootTest.WebEnvironment.NONE,
+            properties = "spring.main.banner-mode=off")
     @ContextConfiguration(initializers = Production.class)
     static class OfTheApplication {}
 

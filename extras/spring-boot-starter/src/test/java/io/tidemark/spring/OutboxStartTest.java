@@ -12,6 +12,14 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import jakarta.servlet.Filter;
+import jakarta.servlet.GenericServlet;
+import jakarta.servlet.Servlet;
+import jakarta.servlet.ServletRequest;
+import jakarta.servlet.ServletResponse;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +47,10 @@ import org.springframework.boot.sql.init.AbstractScriptDatabaseInitializer;
 import org.springframework.boot.sql.init.DatabaseInitializationSettings;
 import org.springframework.boot.sql.init.dependency.DatabaseInitializationDependencyConfigurer;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.web.context.WebServerApplicationContext;
+import org.springframework.boot.web.embedded.tomcat.TomcatServletWebServerFactory;
 import org.springframework.boot.web.servlet.FilterRegistrationBean;
-import org.springframework.boot.web.servlet.ServletContextInitializerBeans;
+import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -121,10 +131,41 @@ class OutboxStartTest extends DatabaseCase {
         }
     }
 
-    static class Filters {
+    /** Tomcat creates the filters, and so the bean that sends, before Spring creates the other beans. */
+    static class Web {
         @Bean
-        static FilterRegistrationBean<Filter> filter(WarmUp used) {
-            return new FilterRegistrationBean<>((request, response, chain) -> {});
+        static TomcatServletWebServerFactory tomcat() {
+            TomcatServletWebServerFactory factory = new TomcatServletWebServerFactory(0);
+            factory.setAddress(InetAddress.getLoopbackAddress());
+            factory.setBaseDirectory(directory.resolve("tomcat").toFile());
+            return factory;
+        }
+
+        @Bean
+        static FilterRegistrationBean<Filter> first(WarmUp used) {
+            return filterThatWrites("first ");
+        }
+
+        @Bean
+        static FilterRegistrationBean<Filter> second() {
+            return filterThatWrites("second ");
+        }
+
+        @Bean
+        static ServletRegistrationBean<Servlet> servlet() {
+            return new ServletRegistrationBean<>(new GenericServlet() {
+                @Override
+                public void service(ServletRequest request, ServletResponse response) throws IOException {
+                    response.getWriter().write("servlet");
+                }
+            });
+        }
+
+        private static FilterRegistrationBean<Filter> filterThatWrites(String text) {
+            return new FilterRegistrationBean<>((request, response, chain) -> {
+                response.getWriter().write(text);
+                chain.doFilter(request, response);
+            });
         }
     }
 
@@ -156,21 +197,31 @@ class OutboxStartTest extends DatabaseCase {
     }
 
     @ParameterizedTest
-    @CsvSource({"jdbc, false", "jdbc, true", "jpa, true"})
-    void shouldSendFromWorkersOfABeanOrAFilterWithOneConnection(String profile, boolean isServlet) {
-        SpringApplication application =
-                application(List.of(WarmUp.class, Filters.class, Encoding.class, Migration.class, Mails.class));
-        application.setApplicationContextFactory(type -> new AnnotationConfigApplicationContext() {
-            @Override
-            protected void onRefresh() {
-                if (isServlet) {
-                    // A servlet container makes this call.
-                    assertFalse(new ServletContextInitializerBeans(getBeanFactory()).isEmpty());
-                }
-            }
-        });
-        try (var context = application.run(NAME, "--connections=1", "--spring.profiles.active=" + profile)) {
+    @CsvSource({"jdbc, none", "jdbc, servlet", "jpa, servlet"})
+    void shouldSendFromWorkersOfABeanOrAFilterWithOneConnection(String profile, String webType) {
+        try (var context = run(
+                List.of(WarmUp.class, Web.class, Encoding.class, Migration.class, Mails.class),
+                NAME,
+                "--connections=1",
+                "--spring.profiles.active=" + profile,
+                "--spring.main.web-application-type=" + webType)) {
             awaitWarmUp(context);
+        }
+    }
+
+    // The starter registers the application's filters again, to come before them.
+    @Test
+    void shouldKeepTheOrderOfTheFiltersInTomcat() throws IOException {
+        try (var context = run(
+                List.of(WarmUp.class, Web.class, Encoding.class, Mails.class),
+                NAME,
+                "--spring.main.web-application-type=servlet")) {
+            int port = ((WebServerApplicationContext) context).getWebServer().getPort();
+
+            try (InputStream reply =
+                    URI.create("http://127.0.0.1:" + port).toURL().openStream()) {
+                assertEquals("first second servlet", new String(reply.readAllBytes(), StandardCharsets.UTF_8));
+            }
         }
     }
 
