@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
@@ -139,6 +140,7 @@ public abstract class EnsembleContract {
 
     // Case 45, CO-10: a leader that was paused during an election must not serve stale reads when it resumes.
     @Test
+    @Tag("long")
     void shouldNotReadThePastFromALeaderThatWasDeposed() {
         int deposed = fixture().leader();
         Coordination late = openClientOf(deposed);
@@ -156,6 +158,7 @@ public abstract class EnsembleContract {
 
     // Cases 25, 28 and 47: the one remaining member is reachable, but must not commit or renew sessions.
     @Test
+    @Tag("long")
     void shouldDecideNothingWithoutAMajority() {
         Coordination client = openClient();
         Session session = openSession(client, fixture().ttl());
@@ -180,6 +183,7 @@ public abstract class EnsembleContract {
 
     // Case 41: each member is killed and started in turn, under traffic. Nothing that was acknowledged is lost.
     @Test
+    @Tag("long")
     void shouldLoseNothingInARollingRestart() {
         Coordination client = openClient();
         Session session = openSession(client, LONG_TTL);
@@ -212,6 +216,7 @@ public abstract class EnsembleContract {
 
     // Case 26: the members become unreachable in turn, and the session fails over.
     @Test
+    @Tag("long")
     void shouldMoveToTheMemberThatIsReachable() {
         Coordination client = openClient();
         Session session = openSession(client, LONG_TTL);
@@ -232,6 +237,7 @@ public abstract class EnsembleContract {
 
     // The member keeps its connections open. No request of the client times out, and its watch must move regardless.
     @Test
+    @Tag("long")
     void shouldLeaveASilentMember() {
         Coordination writer = openClient();
         Coordination client = fixture()
@@ -263,6 +269,7 @@ public abstract class EnsembleContract {
 
     // Cases 53 and 58, CO-11: the elected client is partitioned while the service's leader crashes.
     @Test
+    @Tag("long")
     void shouldHaveOneLeaderWhileTheServiceElectsItsOwn() {
         Coordination first = openClient();
         Coordination second = openClient();

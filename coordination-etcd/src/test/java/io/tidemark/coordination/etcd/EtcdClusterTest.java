@@ -18,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The faults of single members, with a cluster of three. */
 @Tag("slow")
-@Tag("long")
 @NeedsEtcd
 class EtcdClusterTest extends EnsembleContract {
     @TempDir
@@ -30,6 +29,7 @@ class EtcdClusterTest extends EnsembleContract {
     }
 
     @Test
+    @Tag("long")
     void shouldKeepSessionsWhenTheLeaderGoesSilent() {
         List<Session> sessions = IntStream.range(0, EnsembleFixture.MEMBERS)
                 .mapToObj(this::openSessionAt)

@@ -10,7 +10,6 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 /** The faults of single members, with three real servers. */
 @ResourceLock("ensemble of processes")
 @Tag("slow")
-@Tag("long")
 class ZkEnsembleTest extends EnsembleContract {
     @TempDir
     static Path directory;

@@ -125,9 +125,8 @@ class OutboxFaultTest {
     }
 
     @Test
-    @Tag("long")
     void shouldBillEachCommittedOrderOnce() throws Exception {
-        survive(FAULTS);
+        survive(Boolean.getBoolean("tidemark.long") ? FAULTS : List.of("KILL commitTransaction", "KILL inbox.commit"));
     }
 
     @Tag("long")

@@ -187,6 +187,19 @@ final class LostVolumeTest {
     }
 
     @Test
+    void shouldContinueAfterALostVolume() throws IOException, InterruptedException {
+        start("", 0);
+        assertBills("apples");
+        awaitPoint();
+        tell("stop billing", "order pears");
+        stopAndLoseVolume();
+
+        start("apples, pears", 0);
+
+        assertBills("pears", "plums");
+    }
+
+    @Test
     @Tag("long")
     void shouldContinueAfterThreeLostVolumes() throws IOException, InterruptedException {
         loseThreeVolumes();

@@ -6,27 +6,19 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/**
- * Runs the scenarios whose names contain the property {@code tidemark.sim.scenario}. Without it, runs every third
- * scenario of the mutants, or all with {@code --long}.
- */
+/** Runs the scenarios of the mutants, or those whose names contain the property {@code tidemark.sim.scenario}. */
 @Tag("slow")
 class ScenariosTest {
     @TestFactory
     Stream<DynamicTest> shouldPassEveryScenario() {
         String filter = System.getProperty("tidemark.sim.scenario", "");
-        List<String> names = List.copyOf(Scenarios.names());
-        int step = filter.isEmpty() && !Boolean.getBoolean("tidemark.long") ? 3 : 1;
-        return IntStream.iterate(0, index -> index < names.size(), index -> index + step)
-                .mapToObj(names::get)
+        return Scenarios.names().stream()
                 .filter(name -> name.contains(filter))
                 .map(name -> dynamicTest(name, () -> Scenarios.run(name)));
     }

@@ -42,7 +42,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Crashes, standbys and restores. */
 @Tag("slow")
-@Tag("long")
 class PostgresFailoverTest {
     /** Outlasts a restart on a busy machine. */
     private static final Duration LONG_TTL = Duration.ofSeconds(40);
@@ -83,6 +82,7 @@ class PostgresFailoverTest {
     }
 
     @Test
+    @Tag("long")
     void shouldKeepCommitsAndSessionsInACrashWhateverTheDefaultIs() {
         // With these settings, an ordinary commit is still in memory when the server stops.
         TestServer server = start(TestServer.create(directory, "synchronous_commit = off", "wal_writer_delay = 10s"));
@@ -129,6 +129,7 @@ class PostgresFailoverTest {
     }
 
     @Test
+    @Tag("long")
     void shouldReportAnAsynchronousStandbyAndHideTheOriginalsSessionsThere() {
         TestServer primary = TestServer.create(directory);
         TestServer copy = start(primary.standby());
@@ -143,6 +144,7 @@ class PostgresFailoverTest {
     }
 
     @Test
+    @Tag("long")
     void shouldConfirmNothingThatTheSynchronousStandbyLacks() {
         TestServer primary = TestServer.create(directory, SYNCHRONOUS, "client_min_messages = error");
         TestServer standby = start(primary.standby());
@@ -162,6 +164,7 @@ class PostgresFailoverTest {
     }
 
     @Test
+    @Tag("long")
     void shouldNoticeLostCommitsEvenIfOthersHaveReusedTheirRevisions() {
         TestServer original = start(TestServer.create(directory));
         try (TcpProxy proxy = TcpProxy.to(original.port())) {
@@ -189,6 +192,7 @@ class PostgresFailoverTest {
     }
 
     @Test
+    @Tag("long")
     void shouldNoticeARestoreThatKeepsTheConnections() {
         TestServer server = start(TestServer.create(directory));
         Coordination client = clients.open(uri(server));

@@ -46,6 +46,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -60,6 +61,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "it starts the commands with env")
 @NeedsEtcd
+@Order(1)
 final class BackupKillsTest {
     private static final Pattern POINT =
             Pattern.compile("\"lastPoint\":\"([^\"]+)\",\"completeUpTo\":\"([^\"]+)\".*\"behind\":\\[(]?)");
@@ -86,11 +88,11 @@ final class BackupKillsTest {
     }
 
     @Test
-    @Tag("long")
     void shouldRestoreALostClusterFromADirectory() {
         location = directory.resolve("backup").toString();
+        boolean isLong = Boolean.getBoolean("tidemark.long");
 
-        restoreAndCheck(runAndDestroy(2), 15);
+        restoreAndCheck(runAndDestroy(isLong ? 2 : 1), isLong ? 15 : 1);
     }
 
     @Test
