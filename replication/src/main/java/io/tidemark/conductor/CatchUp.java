@@ -26,7 +26,11 @@ import java.util.function.Supplier;
  * has replicas is down, or the partition is below min ISR or lacks a second replica.
  * </ul>
  *
- * <p>If a stalled replica is the only thing missing, the broker keeps waiting, and so stops a rolling restart.
+ * <p>Suppose that brokers 1, 2 and 3 start in that order, and that only broker 3 can lead a partition. If broker 1
+ * waited for that partition, broker 3 would never start.
+ *
+ * <p>If a stalled replica is the only thing missing, the broker keeps waiting, and so stops a rolling restart. With the
+ * ISR {2, 3} and min ISR 2, the restart of broker 2 would otherwise stop the writes with acks ALL.
  *
  * <p><b>Threading:</b> owned by the conductor, but any thread may call {@link #status}.
  */

@@ -95,7 +95,10 @@ final class ClusterThrottle {
                 cause -> reply.accept(failure(cause)));
     }
 
-    /** The first temporary rate saves the lasting one, so that it survives a client that dies and starts again. */
+    /**
+     * Only the first temporary rate saves the lasting one. Suppose that a command lowers 100 MB/s to 10 MB/s, and is
+     * killed. If its second run saved the rate again, 10 MB/s would be restored at the end.
+     */
     private void change(
             Optional<Entry> stored,
             Optional<Entry> saved,

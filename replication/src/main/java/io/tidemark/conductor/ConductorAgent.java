@@ -289,7 +289,8 @@ public final class ConductorAgent implements Agent, ConductorProxy {
 
     @Override
     public boolean forward(int lane, long connectionId, int templateId, byte[] header) {
-        // Brokers have a higher limit than clients, and no peer can fill the command queue.
+        // No peer can fill the command queue. Brokers have twice the limit of clients, so that 4,096 waiting admin
+        // requests cannot keep out the controller's update in a failover.
         if (forwarded.get() >= (ControlRequests.isFromBroker(templateId) ? 2 : 1) * FORWARDED_MAX) {
             log.requestDropped();
             return false;

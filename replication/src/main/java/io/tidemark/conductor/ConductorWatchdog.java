@@ -44,7 +44,8 @@ final class ConductorWatchdog {
     /** Must be called many times per session timeout. */
     void check(long nowNs) {
         BrokerSession guarded = session;
-        // Read first: the conductor may resume and register again at any moment.
+        // Read first, because the conductor may resume at any moment. If it replaced incarnation 7 with 8 after the
+        // check, a later read would abandon 8, which could then not serve through an outage (R10a).
         long incarnation = lease.incarnation();
         if (!watchdog.isStalled(nowNs)) {
             return;

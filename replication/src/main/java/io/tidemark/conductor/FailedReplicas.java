@@ -21,8 +21,10 @@ import java.util.function.Consumer;
  * <p>Reopening does not repair corruption. Once the replica is marked and another broker leads, a corrupt log is
  * quarantined and fetched again. Otherwise it may be the only copy and is left to the operator.
  *
- * <p>A replica that had a role resumes only in a later leader epoch, which this broker starts. A delayed ISR write can
- * therefore not add it on the strength of earlier fetches.
+ * <p>A replica that had a role resumes only in a later leader epoch, which this broker starts (R5). Suppose that it has
+ * fetched up to the HW 100, and that the leader's write which adds it to the ISR is delayed. Its log then fails, and is
+ * recovered up to 90. If that write succeeded, the replica would be electable without ten committed records. The new
+ * epoch makes it conflict.
  */
 final class FailedReplicas {
     static final long PAUSE_MIN_NS = TimeUnit.SECONDS.toNanos(1);
@@ -107,8 +109,9 @@ final class FailedReplicas {
     }
 
     /**
-     * A new epoch would keep a running leader from storing where a loss began. An entry of a later incarnation belongs
-     * to a process that has replaced this one.
+     * After an unclean election in epoch 5, the leader can store where the loss began only in that epoch. If this
+     * broker began epoch 6 first, that offset would stay unknown. Nor may it touch an entry of a later incarnation,
+     * which belongs to a process that has replaced this one.
      */
     private boolean mayBeginEpoch(PartitionState state) {
         return !(state.lacksLossOffset() && isLedByAnother(state))

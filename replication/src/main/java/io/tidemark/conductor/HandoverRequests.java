@@ -94,7 +94,11 @@ final class HandoverRequests {
         return Optional.empty();
     }
 
-    /** A list counts only if this handover has written it, because the lane may be about to clear an earlier one. */
+    /**
+     * A list counts only if this handover has written it. Suppose that an earlier handover has listed broker 2 as
+     * behind, and that the lane's write which clears the list is in flight. If the broker relied on that list, it could
+     * stop with none stored, and broker 2 could be elected (R14b). Writing it again makes the lane's write conflict.
+     */
     private static boolean isStored(AcceptedRecords accepted, PartitionState state, @Nullable PartitionState written) {
         return accepted.behind().isEmpty()
                 ? state.accepted().behind().isEmpty()

@@ -40,9 +40,9 @@ import org.jspecify.annotations.Nullable;
  * once it is certain.
  *
  * <p>A write requires that the partition state is unchanged, that this broker is registered under this incarnation, and
- * that a joining replica is RUNNING under the incarnation that joins. Registration keys are deleted and recreated, so
- * their version does not identify an incarnation; the permanent counter {@code /brokers/incarnations/<id>} is checked
- * as well.
+ * that a joining replica is RUNNING under the incarnation that joins. ZooKeeper gives a recreated key the version 0
+ * again, so a check of the registration of incarnation 7 would also pass for that of incarnation 8. The permanent
+ * counter {@code /brokers/incarnations/<id>} is therefore checked as well.
  *
  * <p>A write with an unknown outcome is retried unchanged until it commits or conflicts. After a conflict the stored
  * state shows which write won. Reading back an unchanged state proves nothing. Each partition has at most one proposal
@@ -237,7 +237,12 @@ final class IsrProposals {
         }
     }
 
-    /** The joiner's registration has changed. If an earlier attempt may still commit, an epoch bump fences it. */
+    /**
+     * Ends a proposal whose joiner's registration has changed. Suppose that the write which adds broker 3 has timed
+     * out, and that broker 3 then leaves. The write cannot be repeated, but it may have committed. A lane that took it
+     * for rejected would commit without a member of the stored ISR (R1). So the old ISR is written with the next
+     * partition epoch. That either fences the first attempt, or conflicts and leads to a read of the outcome.
+     */
     private void rejected(Proposal proposal) {
         if (!proposal.isInDoubt) {
             close(proposal);

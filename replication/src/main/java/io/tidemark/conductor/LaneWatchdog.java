@@ -36,9 +36,11 @@ final class LaneWatchdog {
         for (LaneAgent lane : lanes) {
 
             SyncAgent sync = lane.sync();
-            // Retries make disk calls for as long as there is no file descriptor.
+            // An fsync is retried for as long as there is no file descriptor. If those calls were progress, the broker
+            // would keep its leaderships while the writes to fsynced topics wait for ever.
             DiskProgress syncCalls = agent -> sync.isRetrying() ? 0 : calls.of(agent);
-            // At a change of the role, the lane waits for a truncation that the sync agent is running.
+            // At a change of the role, the lane waits for a truncation that the sync agent is running. If that makes
+            // ten disk calls of 1 s each, the lane would otherwise pass the default timeout of 6 s.
             DiskProgress laneCalls = agent -> calls.of(agent) + syncCalls.of(sync);
             threads.add(Watchdog.of(lane, lane.proxy()::moves, laneCalls, lane.proxy()::ping, timeoutNs));
             fsyncs.add(Watchdog.of(sync, sync::replies, syncCalls, () -> true, timeoutNs));

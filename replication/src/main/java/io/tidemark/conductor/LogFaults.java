@@ -34,8 +34,10 @@ final class LogFaults implements MaintenanceAgent.FaultReporter {
     }
 
     /**
-     * Returns whether the replica must be marked. A log that can still turn out complete keeps its entry unless that
-     * stands in the way of another replica, because only an unclean election could give the entry back.
+     * Returns whether the replica must be marked, by the table of R7e. A log that can still turn out complete keeps its
+     * entry unless that stands in the way of another replica. Suppose that the only member cannot open its log because
+     * of a wrong file permission. With a mark, the partition would stay offline after the fix, until an operator forced
+     * an unclean election although nothing is lost.
      */
     boolean mustMark(Fault fault, StoredPartition partition, Map<Integer, BrokerRegistration> brokers) {
         PartitionState state = partition.state();

@@ -538,7 +538,9 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
                 .report(faults, next)
                 .thenCompose(reported -> run(() -> {
                     if (next <= incarnation) {
-                        // This report may be older than a log's latest loss.
+                        // Suppose that the report for incarnation 8 returns after 9 has begun, and that a reported log
+                        // has rejoined the ISR and failed again. If that loss were forgotten, a crash could leave the
+                        // new entry unmarked (R7e).
                         throw new IllegalStateException(
                                 "a later attempt has begun an incarnation: incarnation=" + incarnation);
                     }

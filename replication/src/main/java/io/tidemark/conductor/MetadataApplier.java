@@ -176,7 +176,10 @@ final class MetadataApplier {
         return reloaded;
     }
 
-    /** The next repair would otherwise delete a topic that is in use again. */
+    /**
+     * Forgets the saved deletions of topics that exist. If only this broker has seen a deletion, a repair without it
+     * may have resumed the topic (R41). The next repair would otherwise delete it, with all that was written since.
+     */
     private void forgetMissedDeletions() {
         disk.topicsSeen(List.of(), view.topics());
     }

@@ -10,6 +10,9 @@ import org.jspecify.annotations.Nullable;
  * Detects that this broker was elected by a controller that cannot reach it: followers fetch in an epoch that never
  * arrives. One report is checked at a time and others may be dropped, since followers retry and one read of the store
  * covers all partitions.
+ *
+ * <p>Suppose that broker 2 is elected in epoch 5, and that only broker 3 gets the update. Without this class, broker 2
+ * would reject the fetches of broker 3 until it reads the store, after up to 30 s without an update.
  */
 final class MissedElections {
     /** Followers often learn of an election slightly before the new leader. */

@@ -426,7 +426,8 @@ final class RoleDriver {
         Slot slot = slots.get(id);
         if (slot != null && broken.remove(id)) {
             UUID topicId = slot.partition.id().topicId();
-            // Records lost in an unclean election may survive only in a corrupt log.
+            // If an unclean election has given up the records from 100 to 109, a log that was quarantined earlier may
+            // have their only copy. Such logs are therefore kept once the partition has had a loss.
             boolean isReplaced = slot.partition.state().loss().isNone();
             restart(slot, () -> logs.quarantine(slot.topicPartition(), topicId, isReplaced));
         }

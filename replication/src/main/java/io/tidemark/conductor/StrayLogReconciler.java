@@ -33,9 +33,12 @@ final class StrayLogReconciler {
         CompletionStage<Boolean> delete(TopicPartition topicPartition, UUID topicId);
 
         /**
-         * Deletes a closed log if a partition state in {@code leaderEpoch} proves its reassignment. Keeps it if it is
-         * corrupt, if it has reached that epoch (the store was restored from a backup), or if the metadata was rebuilt
-         * after its last epoch (the rebuild may have missed this replica).
+         * Deletes a closed log if a partition state in {@code leaderEpoch} proves its reassignment. Removing a replica
+         * raises the epoch, so a state of epoch 5 proves that for a log whose last epoch is 4. If the log has reached
+         * epoch 5, the state comes from a restored backup, and the log may have records that no listed replica has.
+         *
+         * <p>The log is also kept if it is corrupt, or if the metadata was rebuilt after its last epoch, because the
+         * rebuild may have missed this replica.
          */
         CompletionStage<Boolean> deleteIfReassigned(TopicPartition topicPartition, UUID topicId, int leaderEpoch);
 

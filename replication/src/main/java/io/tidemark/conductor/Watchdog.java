@@ -9,12 +9,17 @@ import org.agrona.concurrent.Agent;
  * brokers cannot detect a stall, because the broker stays registered. Used by one thread other than the agent's.
  *
  * <p>Each {@linkplain DiskProgress disk call} is progress, so the timeout limits one call, never a series of them.
+ * Otherwise 100 fsyncs of 100 ms in one cycle would fence a healthy broker, and its new epochs would cause the next
+ * such cycle.
  */
 final class Watchdog {
     /** A busy disk can cause shorter stalls. */
     private static final long TIMEOUT_MIN_NS = 2_000_000_000L;
 
-    /** At most this fraction of the timeout counts between two checks, because the whole process may have paused. */
+    /**
+     * At most this fraction of the timeout counts between two checks. If the whole process has paused for a minute, the
+     * first check adds 750 ms of a timeout of 6 s. It would otherwise report a stall before the agent could run.
+     */
     private static final int CHECKS_MIN = 8;
 
     private final LongSupplier progress;

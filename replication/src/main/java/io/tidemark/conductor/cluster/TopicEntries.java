@@ -34,7 +34,10 @@ public final class TopicEntries {
     private final Consumer<MetadataFormatException> onMalformed;
     private final Map<UUID, TopicState> topics = new HashMap<>();
     private final Map<UUID, Map<PartitionId, Entry>> waiting = new HashMap<>();
-    /** Topics with a malformed value, whose partitions must not be treated as orphans. */
+    /**
+     * Topics with a malformed value, whose partitions must not be treated as orphans. After a typo in the entry of a
+     * topic with 12 partitions, the next controller would otherwise delete all 12 states, with their ISRs and epochs.
+     */
     private final Set<String> unreadable = new HashSet<>();
 
     private final Map<Key, String> malformed = new TreeMap<>();

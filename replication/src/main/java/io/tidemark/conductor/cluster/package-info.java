@@ -1,6 +1,7 @@
 /**
- * The broker's metadata cache, {@link io.tidemark.conductor.cluster.ClusterView}, and the watches, reads and
- * connections that update it. Confined to the conductor's thread.
+ * The broker's metadata cache, and the watches, reads and connections that update it. Start at
+ * {@link io.tidemark.conductor.cluster.ClusterView}. Confined to the conductor's thread; other threads read the image
+ * that the view publishes.
  *
  * <p>Internal: not part of the API.
  */

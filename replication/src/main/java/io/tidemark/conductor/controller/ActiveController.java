@@ -261,7 +261,11 @@ final class ActiveController
         });
     }
 
-    /** Starts once topics and drains are listed and the broker list includes this broker's current registration. */
+    /**
+     * Starts once the topics and drains are listed, and the list of brokers has this broker's current registration. The
+     * election can end before the watch delivers that. With an older list, which lacks broker 2 although it has
+     * registered since, the controller would take a healthy broker's leaderships away.
+     */
     private void startWhenKnown() {
         KnownBroker own = view.broker(brokerId);
         boolean areBrokersFresh = own != null

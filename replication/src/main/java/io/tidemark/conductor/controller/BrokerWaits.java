@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * Delays requests for new partitions until their brokers are known. A request first waits for the controller's watch to
  * report every broker that had registered before it. If it then lacks brokers, it is submitted again after each change
  * of the brokers, and a last time at its deadline.
+ *
+ * <p>Suppose that an application starts three brokers and at once creates a topic, while the watch has reported only
+ * two. Without the first wait, a topic with 12 partitions of two replicas each would put none on the third broker.
  */
 final class BrokerWaits {
     /** Leaves room for other admin requests. Further requests do not wait for missing brokers. */

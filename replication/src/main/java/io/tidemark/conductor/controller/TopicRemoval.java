@@ -86,6 +86,8 @@ final class TopicRemoval {
                         return;
                     }
                     Txn.Builder txn = Txn.builder();
+                    // The key stays. If it were deleted, a delayed write of the topic's creation could succeed, and
+                    // bring the topic back.
                     own.ifPresent(entry ->
                             txn.update(topicKey, MetadataJson.encodeNoTopic(topic.topicId()), entry.version()));
                     if (!isMarked) {

@@ -147,7 +147,10 @@ public final class FailureDetector implements PeerProbe.Evidence {
         return count;
     }
 
-    /** A store that has restarted keeps the key for another session timeout, which would delay elections. */
+    /**
+     * Deletes the controller key of an earlier incarnation of this broker. A store that has restarted keeps the old
+     * session for another timeout, 6 s by default, and no broker could become the controller in that time.
+     */
     private void evictOwnPredecessor() {
         if (controllerIncarnation < handshakes.incarnation()
                 && eviction.evict(new Replica(brokerId, controllerIncarnation), Set.of(), nowNs) > 0) {

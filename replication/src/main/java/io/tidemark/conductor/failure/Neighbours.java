@@ -16,9 +16,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps idle connections to the next brokers in the ring of ids. An early failover needs two witnesses, and only a
- * connected broker can be one; without these connections, the controller might be the only witness for the leader of a
- * partition with two replicas.
+ * Keeps idle connections to the next brokers in the ring of ids. An early failover needs two witnesses (R13), and only
+ * a connected broker can be one. Suppose that broker 1 leads only partitions with the replicas [1, 2], and that broker
+ * 2 is the controller. If broker 3 had no connection to broker 1, the failover would wait for the session to expire.
  */
 final class Neighbours {
     /** Two, because one neighbour may be the controller. */

@@ -101,7 +101,8 @@ final class PeerProbe {
         }
         end(query);
         if (address.incarnation() < query.incarnation) {
-            // This incarnation's address is not known yet, and probing an older address proves nothing.
+            // If incarnation 8 listens on another port than 7, the old port refuses the connection, and a live process
+            // would be found dead. So the probe waits for the address of this incarnation.
             query.attempts++;
             query.nextNs = nowNs + RETRY_MAX_NS;
             return;

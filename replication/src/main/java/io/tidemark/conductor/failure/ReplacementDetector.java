@@ -99,7 +99,11 @@ public final class ReplacementDetector {
     private final class Peer extends PeerLink {
         private boolean mayAsk;
         private long connectedNs;
-        /** Counts from the last renewal of the session, so that an isolated broker stops when that expires. */
+        /**
+         * Counts from the last renewal of the session, so that an isolated broker stops when that expires. With a TTL
+         * of 6 s, the lease has ended 4 s after that renewal (R10). Counting from 0 would hold the clients for 4 s
+         * longer.
+         */
         private long silentNs = silenceMaxNs * 2 / 3;
 
         Peer(BrokerRegistration broker) {

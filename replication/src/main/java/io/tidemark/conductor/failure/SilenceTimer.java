@@ -6,6 +6,10 @@ import java.util.concurrent.TimeUnit;
  * Measures how long one peer has been silent. The limit adapts to an overloaded peer or a slow link: it is at least
  * twice the longest recent gap between replies, up to {@value #STRETCH_MAX} times the configured limit. A gap of over
  * twice the limit was an outage, and does not raise it.
+ *
+ * <p>With a limit of 500 ms, a peer that has once replied after 400 ms gets 800 ms. With a fixed limit, it would lose
+ * its leaderships whenever it is a little slower still. If an outage of 10 s raised the limit too, the next failover
+ * would take 2 s.
  */
 final class SilenceTimer {
     static final int STRETCH_MAX = 4;

@@ -93,7 +93,10 @@ public final class BrokerSession {
 
     private static final long RETRY_MIN_NS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long RETRY_MAX_NS = TimeUnit.SECONDS.toNanos(5);
-    /** The other brokers wait only one TTL for a lapsed one. */
+    /**
+     * The other brokers wait only one TTL for a lapsed one (R10c). With a TTL of 6 s it waits at most 1 s between
+     * attempts, because the usual backoff of up to 5 s could use most of that time.
+     */
     private static final int LAPSED_ATTEMPTS_PER_TTL = 6;
 
     private static final long PROBE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
@@ -430,6 +433,8 @@ public final class BrokerSession {
 
             prepare(current, counted, () -> {
                 BrokerRegistration old = resumable;
+                // Incarnation 7 resumes only if both counters are still 7 (R10c). An 8 in the store may be another
+                // process's, and an 8 on the disk shows that this one has begun the next incarnation.
                 if (old != null && old.incarnation() == counted && incarnation == counted + 1 && events.mayResume()) {
                     resume(current, with, old, found);
                 } else {
@@ -472,7 +477,11 @@ public final class BrokerSession {
         }
     }
 
-    /** A copy of the directory that has run in a copy of the cluster must not stop the original cluster. */
+    /**
+     * Begins a repair, unless a starting broker finds its original serving. Suppose that a cluster was cloned for a
+     * test, where the checkpoint of broker 2 has risen from 20 to 26. Started on the original store, the clone finds a
+     * rollback (R17). Its repair would end every registration of a healthy cluster.
+     */
     private void beginRepair(int current, String clusterId, Optional<String> evidence, Optional<Entry> registered) {
         Runnable repair = () -> events.repairNeeded(clusterId, evidence);
         if (hasRegistered || registered.isEmpty()) {
@@ -558,7 +567,8 @@ public final class BrokerSession {
                 || (other.host().equals(profile.host()) && other.port() == profile.port())) {
             replace.run();
         } else {
-            // Two copies began the same incarnation and the other won, so this one lacks what that incarnation writes.
+            // Two copies have begun incarnation 8, and the other has registered. It may join ISRs under that number.
+            // This copy has missed no number (R7b), so without the loss it would later pass for intact in those ISRs.
             calls.then(
                     directory.recordLoss(),
                     done -> probeCopy(current, other, null),
@@ -658,7 +668,8 @@ public final class BrokerSession {
         backoff.reset();
         registration = now;
         events.registered(now);
-        // The watch may have reported a deletion before the reply came, as when a repair begins at this moment.
+        // The watch may have reported a deletion before the reply came, as when a repair begins at this moment. That
+        // event was ignored, so without this read the broker would have a lease but no registration.
         calls.then(
                 coordination.get(MetadataKeys.brokerId(profile.brokerId()), ReadMode.LINEARIZABLE),
                 found -> {

@@ -37,7 +37,8 @@ record RegistrationKeys(
             BrokerDirectory directory,
             int brokerId,
             Supplier<CompletionStage<Optional<String>>> findLostState) {
-        // Taken before the reads: a value that the broker learns later may be newer than their results.
+        // Taken before the reads. If the store replies with controller epoch 8 and the broker then hears of epoch 9, a
+        // healthy store would otherwise look restored, and the broker would begin a repair (R17).
         long knownEpoch = directory.controllerEpoch();
         MetadataCheckpoint knownCheckpoint = directory.metadataCheckpoint();
         List<CompletableFuture<Optional<Entry>>> reads = new ArrayList<>();
@@ -90,7 +91,10 @@ record RegistrationKeys(
                         + "; check the coordination URI and its path, or use another data directory");
     }
 
-    /** A checkpoint is saved after the store has it, so a crash can miss one. */
+    /**
+     * A checkpoint is saved after the store has it, so a crash can leave 20 on the disk and 21 in the store. Only 22 or
+     * more is evidence of a reverted disk (R7b).
+     */
     boolean missedCheckpoints() {
         return MetadataJson.numberOf(checkpoint) > knownCheckpoint.sequence() + 1;
     }
@@ -100,7 +104,8 @@ record RegistrationKeys(
         Txn.Builder txn = Store.put(
                         Txn.builder(), MetadataKeys.brokerIncarnation(broker.broker()), count, incarnation.orElse(null))
                 .createEphemeral(MetadataKeys.brokerId(broker.broker()), MetadataJson.encode(broker), with);
-        // A repair that has ended since the read has changed this key.
+        // If the broker pauses after the read and a whole repair runs without it, this key becomes 0. The broker must
+        // then compare its logs before it registers (R41).
         checkpoint.ifPresent(read -> txn.check(read.key(), read.version()));
         return txn;
     }

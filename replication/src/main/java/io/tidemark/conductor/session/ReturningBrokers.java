@@ -38,7 +38,8 @@ public final class ReturningBrokers {
             dueNs = nowNs + ttlNs;
             return null;
         }
-        // Without a renewal since the deadline, the store may have failed again.
+        // The clock alone is not enough. If the store returns at 60 s and fails again at 63 s, a broker that is still
+        // missing at the deadline of 66 s may be healthy. Only a later renewal shows that it could have registered.
         if (!awaited.isEmpty() && (lease.incarnation() != lapsedIncarnation || lease.wasRenewedWithin(nowNs - dueNs))) {
             awaited.clear();
             isChanged = true;

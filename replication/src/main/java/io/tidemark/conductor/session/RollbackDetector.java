@@ -110,6 +110,12 @@ public final class RollbackDetector {
                 .thenApply(isLost -> isLost ? Optional.of(evidence) : Optional.empty());
     }
 
+    /**
+     * Returns whether the stored state cannot be the known one or follow it. A later leader epoch does not rule that
+     * out. Suppose that the broker knows partition epoch 13 with the ISR {1, 2}, and that the backup has 12 with {1, 2,
+     * 3}. An election on the restored store writes the next leader epoch, and 13 with {2, 3}. A true successor with
+     * another ISR would have at least 14.
+     */
     private static boolean precedes(Entry found, PartitionState known) {
         try {
             PartitionState stored = MetadataJson.decodePartition(found.key().path(), found.value());

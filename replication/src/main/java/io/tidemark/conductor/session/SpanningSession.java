@@ -17,7 +17,10 @@ final class SpanningSession implements Session {
     private final CompletableFuture<State> terminated = new CompletableFuture<>();
     private volatile Members members;
 
-    /** The target may grant a shorter TTL, so its margin has a limit of its own. */
+    /**
+     * The target may grant a shorter TTL, so its margin has a limit of its own. A TTL of 30 s in the source gives a
+     * margin of 10 s. A session of 6 s never has that much left, so the lease would end when the broker joins.
+     */
     private record Members(Session current, @Nullable Session next, Duration nextMarginMax) {}
 
     SpanningSession(Session first) {

@@ -211,7 +211,10 @@ public final class StoreSwitch implements Coordination {
         return read(bound -> bound.store().client().list(dir, mode).thenApply(bound::raise));
     }
 
-    /** Other brokers may be writing to the target already, so a read counts only if the source is still unmarked. */
+    /**
+     * While the broker has joined a move, a read counts only if the source is still unmarked afterwards. Other brokers
+     * may have switched and started epoch 5 in the target, and the frozen source would return epoch 4 as the latest.
+     */
     private <T> CompletionStage<T> read(Function<StoreBinding, CompletionStage<T>> request) {
         return call(bound -> !isJoined
                 ? request.apply(bound)
