@@ -173,11 +173,10 @@ final class ReleaseRecorder {
             Files.write(directory.resolve("groups.txt"), SampleGroups.describe(client));
             Files.write(directory.resolve("table.txt"), SampleTable.read(client));
             Files.write(directory.resolve("live-entries.txt"), cluster.entries());
-            Files.write(
-                    directory.resolve("exchange.txt"),
-                    SampleFrames.recordExchange(
-                            cluster.address(),
-                            client.admin().describeTopic(SampleCluster.SINGLE).topicId()));
+            SampleFrames.writeBatch(
+                    directory,
+                    cluster.address(),
+                    client.admin().describeTopic(SampleCluster.SINGLE).topicId());
             if (sample.equals("killed")) {
                 kill();
             }

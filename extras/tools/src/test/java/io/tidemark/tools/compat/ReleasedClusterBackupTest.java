@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
@@ -99,27 +100,27 @@ class ReleasedClusterBackupTest {
         }
     }
 
-    /** Wire schema 6 has no field for either, so the random frames do not show them. */
     @Tag("slow")
     @ParameterizedTest
     @EnumSource(from = "EIGHTH")
     void shouldEndALongReadWithAnAppendThatHasGaps(ReleasedFiles release) throws Exception {
         release.extract("cluster-backup", directory);
-        List<String> requests = expected("exchange.txt");
+        String batch = SampleFrames.releasedBatch(directory);
         try (Broker target = SampleBroker.start(directory.resolve(SampleClusterBackup.TARGET))) {
             TopicPartition partition = new TopicPartition(SampleClusterBackup.EMPTY, 0);
             assertEquals(List.of("empty-0 from 0 to 0"), records(target.client(), partition));
-            FutureTask<List<String>> read =
-                    new FutureTask<>(() -> SampleFrames.exchange(target.address(), requests.subList(0, 2)));
+            UUID topicId = target.client()
+                    .admin()
+                    .describeTopic(SampleClusterBackup.EMPTY)
+                    .topicId();
+            FutureTask<String> read =
+                    new FutureTask<>(() -> SampleFrames.exchange(target.address(), SampleFrames.read(topicId)));
             new Thread(read).start();
 
-            List<String> replies = SampleFrames.exchange(target.address(), List.of(requests.get(0), requests.get(2)));
+            String reply = SampleFrames.exchange(target.address(), SampleFrames.restore(topicId, batch));
 
-            assertContainsInOrder(
-                    List.of("code=0", "baseOffset=0"), SampleFrames.fields("produceReply", replies.get(1)));
-            assertContainsInOrder(
-                    List.of("code=0"),
-                    SampleFrames.fields("consumeReply", read.get().get(1)));
+            assertContainsInOrder(List.of("code=0", "baseOffset=0"), SampleFrames.fields("produceReply", reply));
+            assertContainsInOrder(List.of("code=0"), SampleFrames.fields("consumeReply", read.get()));
             assertEquals(
                     expected("copy.txt").stream()
                             .map(line -> line.replace("copy-0", "empty-0"))

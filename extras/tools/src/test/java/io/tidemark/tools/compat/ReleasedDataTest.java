@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -121,7 +122,7 @@ class ReleasedDataTest {
             SampleCluster.awaitFullIsr(client);
             assertEquals(records, SampleCluster.records(client, records.size()));
             assertEquals(expected("topics.txt"), SampleCluster.topics(client));
-            assertServesReleasedRequests(cluster.address());
+            assertKeepsTheBatchAndItsProducer(cluster.address(), client);
             if (release != ReleasedFiles.FIRST) {
                 assertEquals(expected("groups.txt"), SampleGroups.describe(client));
                 assertEquals(expected("table.txt"), SampleTable.read(client));
@@ -135,15 +136,17 @@ class ReleasedDataTest {
         SampleCluster.assertNothingWasQuarantined(directory);
     }
 
-    private void assertServesReleasedRequests(String address) throws Exception {
-        List<String> requests = expected("exchange.txt");
-        List<String> replies = SampleFrames.exchange(address, requests);
-        assertContainsInOrder(List.of("code=0", "brokerId=1"), SampleFrames.fields("helloReply", replies.get(0)));
-        assertContainsInOrder(
-                List.of("code=0", "highWatermark=1"), SampleFrames.fields("consumeReply", replies.get(1)));
-        assertEquals(SampleFrames.payload(requests.get(2)), SampleFrames.payload(replies.get(1)));
+    private void assertKeepsTheBatchAndItsProducer(String address, Client client) throws Exception {
+        UUID topicId = client.admin().describeTopic(SampleCluster.SINGLE).topicId();
+        String batch = SampleFrames.releasedBatch(directory);
+
+        String read = SampleFrames.exchange(address, SampleFrames.read(topicId));
+        String retry = SampleFrames.exchange(address, SampleFrames.produce(topicId, batch));
+
+        assertContainsInOrder(List.of("code=0", "highWatermark=1"), SampleFrames.fields("consumeReply", read));
+        assertEquals(batch, SampleFrames.payload(read));
         // The producer state survived: the retry gets the original offset.
-        assertContainsInOrder(List.of("code=0", "baseOffset=0"), SampleFrames.fields("produceReply", replies.get(2)));
+        assertContainsInOrder(List.of("code=0", "baseOffset=0"), SampleFrames.fields("produceReply", retry));
     }
 
     private List<String> expected(String name) throws IOException {

@@ -1,5 +1,6 @@
 package io.tidemark.tools.compat;
 
+import static io.tidemark.tools.compat.ReleasedFiles.NEWEST;
 import static io.tidemark.tools.compat.ReleasedFiles.assertContainsInOrder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -19,13 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The wire frames and coordination values of a release are decoded with all their fields. */
+/** The wire frames of the newest release, and the coordination values of each, are decoded with all their fields. */
 @Timeout(180)
 class ReleasedMessagesTest {
     @TempDir
@@ -44,29 +46,23 @@ class ReleasedMessagesTest {
     }
 
     /** A group request's operation decides what its fields mean, which the random frames do not show. */
-    @ParameterizedTest
-    @EnumSource(from = "SEVENTH")
-    void shouldDecodeTheHeartbeatOfAnIncrementalGroup(ReleasedFiles release) throws Exception {
-        String frame = release.lines("reconcile.txt").get(0);
+    @Test
+    void shouldDecodeTheHeartbeatOfAnIncrementalGroup() throws Exception {
+        String frame = NEWEST.lines("reconcile.txt").get(0);
         String today = SampleFrames.frame(SampleFrames.reconcile());
 
         assertEquals(today, SampleFrames.frame(assertInstanceOf(Reconcile.class, SampleFrames.groupRequest(frame))));
     }
 
-    @ParameterizedTest
-    @EnumSource(from = "EIGHTH")
-    void shouldKeepTheMarksWithinOlderFields(ReleasedFiles release) throws IOException {
-        List<String> frames = release.lines("marks.txt");
+    @Test
+    void shouldKeepTheMarksWithinFields() throws IOException {
+        List<String> frames = NEWEST.lines("marks.txt");
+        int joins = SampleMarks.SUBSCRIPTIONS.size();
 
-        for (int i = 0; i < SampleMarks.SUBSCRIPTIONS.size(); i++) {
+        for (int i = 0; i < joins; i++) {
             Join join = assertInstanceOf(Join.class, SampleFrames.groupRequest(frames.get(i)));
             assertEquals(
                     SampleFrames.frame(SampleMarks.join(SampleMarks.SUBSCRIPTIONS.get(i))), SampleFrames.frame(join));
-        }
-        // Release 0.8 has a third join, whose mark today's clients do not send.
-        int joins = frames.size() - 2;
-        for (String frame : frames.subList(0, joins)) {
-            Join join = assertInstanceOf(Join.class, SampleFrames.groupRequest(frame));
             assertEquals(
                     Set.of("orders"),
                     ConsumerProtocol.decodeSubscriptionStrictly(

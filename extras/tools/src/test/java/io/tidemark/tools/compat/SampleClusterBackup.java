@@ -49,7 +49,7 @@ final class SampleClusterBackup {
     /** The second broker's name for the transactional topic of its finished restore. */
     static final String COPY = "copy";
 
-    /** An empty topic of the second broker, to which the requests in {@code exchange.txt} go. */
+    /** An empty topic of the second broker, for the batch with gaps in {@code exchange.txt}. */
     static final String EMPTY = "empty";
 
     private static final String EXCLUDED = "metrics";
@@ -178,12 +178,8 @@ final class SampleClusterBackup {
                 .run();
         Files.write(directory.resolve("copy.txt"), records(client, new TopicPartition(COPY, 0)));
         admin.createTopic(EMPTY, 1, 1);
-        Files.write(
-                directory.resolve("exchange.txt"),
-                SampleFrames.recordAppendWithGaps(
-                        broker.address(),
-                        admin.describeTopic(COPY).topicId(),
-                        admin.describeTopic(EMPTY).topicId()));
+        SampleFrames.writeBatch(
+                directory, broker.address(), admin.describeTopic(COPY).topicId());
 
         Restore restore = Restore.builder(location(directory))
                 .onProgress((doneBytes, totalBytes) -> {

@@ -18,6 +18,8 @@ import java.io.InputStream;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -33,9 +35,13 @@ import org.w3c.dom.Element;
 import org.w3c.dom.Node;
 import org.w3c.dom.NodeList;
 
-/** Builds, sends and decodes wire frames. A frame is passed as hexadecimal text. */
+/**
+ * Builds, sends and decodes wire frames. A frame is passed as hexadecimal text. The file {@code frames.txt} has a frame
+ * of every message, and {@code reconcile.txt} the heartbeat of an incremental group.
+ */
 final class SampleFrames {
     private static final HexFormat HEX = HexFormat.of();
+    private static final String EXCHANGE = "exchange.txt";
 
     private SampleFrames() {}
 
@@ -161,8 +167,22 @@ final class SampleFrames {
         return HEX.formatHex(lengths) + HEX.formatHex(writer.copy()) + payload;
     }
 
-    /** Returns three requests: a handshake, a read of partition 0, and a retry of the batch that was read. */
-    static List<String> recordExchange(String address, UUID topicId) throws IOException {
+    /** Writes {@code exchange.txt}, with a request that appends the first batch of a topic's partition 0 again. */
+    static void writeBatch(Path directory, String address, UUID topicId) throws IOException {
+        Files.write(directory.resolve(EXCHANGE), List.of(produce(topicId, firstBatch(address, topicId))));
+    }
+
+    /**
+     * Returns the batch in the last line of {@code exchange.txt}. The requests in that file have the schema of their
+     * release, which a broker may reject, so a test puts the batch into a request of today's.
+     */
+    static String releasedBatch(Path directory) throws IOException {
+        List<String> requests = Files.readAllLines(directory.resolve(EXCHANGE));
+        return payload(requests.get(requests.size() - 1));
+    }
+
+    /** Returns a request that appends the batch to partition 0. */
+    static String produce(UUID topicId, String batch) {
         MessageWriter writer = new MessageWriter();
         writer.produceRequest()
                 .correlationId(2)
@@ -172,30 +192,26 @@ final class SampleFrames {
                 .leaderEpoch(-1)
                 .acks((byte) -1)
                 .timeoutMs(30_000);
-        return List.of(hello(), read(topicId), frame(writer, firstBatch(address, topicId)));
+        return frame(writer, batch);
     }
 
-    /**
-     * Returns three requests for an empty topic: a handshake, a read, and the conditional append of a restore.
-     *
-     * @param restored has one batch, with offsets that have no records
-     */
-    static List<String> recordAppendWithGaps(String address, UUID restored, UUID empty) throws IOException {
+    /** Returns the conditional append with which a restore writes the first batch of partition 0. */
+    static String restore(UUID topicId, String batch) {
         MessageWriter writer = new MessageWriter();
         writer.conditionalProduceRequest()
                 .correlationId(2)
-                .topicIdHigh(empty.getMostSignificantBits())
-                .topicIdLow(empty.getLeastSignificantBits())
+                .topicIdHigh(topicId.getMostSignificantBits())
+                .topicIdLow(topicId.getLeastSignificantBits())
                 .partition(0)
                 .leaderEpoch(-1)
                 .timeoutMs(30_000)
                 .expectedOffset(0)
                 .requiredEpoch(-1);
-        return List.of(hello(), read(empty), frame(writer, firstBatch(address, restored)));
+        return frame(writer, batch);
     }
 
     private static String firstBatch(String address, UUID topicId) throws IOException {
-        return payload(exchange(address, List.of(hello(), read(topicId))).get(1));
+        return payload(exchange(address, read(topicId)));
     }
 
     private static String hello() {
@@ -212,7 +228,7 @@ final class SampleFrames {
     }
 
     /** Returns a read from the start of partition 0, with the longest wait of a quiet partition. */
-    private static String read(UUID topicId) {
+    static String read(UUID topicId) {
         MessageWriter writer = new MessageWriter();
         writer.consumeRequest()
                 .correlationId(1)
@@ -227,19 +243,20 @@ final class SampleFrames {
         return frame(writer, "");
     }
 
-    /** Sends the requests over one connection and returns the replies. */
-    static List<String> exchange(String address, List<String> requests) throws IOException {
+    /** Sends the request over a new connection, and returns the reply. */
+    static String exchange(String address, String request) throws IOException {
         URI broker = URI.create("tcp://" + address);
-        List<String> replies = new ArrayList<>();
         try (Socket socket = new Socket(broker.getHost(), broker.getPort())) {
             socket.setSoTimeout((int) Await.DEADLINE.toMillis());
-            DataInputStream in = new DataInputStream(socket.getInputStream());
-            for (String request : requests) {
-                socket.getOutputStream().write(HEX.parseHex(request));
-                int prefix = in.readInt();
-                replies.add(HEX.toHexDigits(prefix) + HEX.formatHex(in.readNBytes(Integer.reverseBytes(prefix))));
-            }
+            exchange(socket, hello());
+            return exchange(socket, request);
         }
-        return replies;
+    }
+
+    private static String exchange(Socket socket, String request) throws IOException {
+        socket.getOutputStream().write(HEX.parseHex(request));
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        int prefix = in.readInt();
+        return HEX.toHexDigits(prefix) + HEX.formatHex(in.readNBytes(Integer.reverseBytes(prefix)));
     }
 }

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Frames with the texts that wire schema 6 puts into older fields, which the random frames do not show. */
+/**
+ * The frames in {@code marks.txt}, whose fields have texts with a meaning that random frames do not show: the marks of
+ * a subscription and of a group's description, and a broker's notices about replicas.
+ */
 final class SampleMarks {
     static final List<RebalanceMark> SUBSCRIPTIONS = List.of(RebalanceMark.NONE, RebalanceMark.INCREMENTAL);
     static final List<ReplicaNotice> NOTICES = List.of(

@@ -126,10 +126,12 @@ class NetworkTest {
 
     @Test
     void shouldReadTheSenderFromAReleasedHello() throws IOException {
-        String hello = Files.readAllLines(Path.of("src/test/resources/released/6fe824b/frames.txt")).stream()
-                .filter(line -> line.startsWith("hello\t"))
-                .findFirst()
-                .orElseThrow();
+        String hello =
+                Files.readAllLines(Path.of("src/test/resources/released/" + PreviousRelease.COMMIT + "/frames.txt"))
+                        .stream()
+                        .filter(line -> line.startsWith("hello\t"))
+                        .findFirst()
+                        .orElseThrow();
 
         int sender = Network.sender(HexFormat.of().parseHex(hello.split("\t", -1)[1]));
 

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /** Builds the previous release from its commit, once per {@code target} directory. */
 final class PreviousRelease {
-    private static final String COMMIT = "98115167";
+    static final String COMMIT = "98115167";
 
     /** Names a checkout that is already built, to use instead. */
     private static final String DIRECTORY_PROPERTY = "tidemark.release.directory";
