@@ -16,8 +16,7 @@ final class Contacts {
     private final LongSupplier nanoClock;
     private final Map<String, Contact> byAddress = new LinkedHashMap<>();
 
-    /** A member of release 99287f3b has no greeting. */
-    private record Contact(@Nullable Greeting greeting, long atNs) {}
+    private record Contact(Greeting greeting, long atNs) {}
 
     Contacts(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
@@ -25,21 +24,13 @@ final class Contacts {
 
     /** Returns the previous greeting from that address, or null. */
     @Nullable
-    synchronized Greeting record(Member sender, @Nullable Greeting greeting) {
+    synchronized Greeting record(Member sender, Greeting greeting) {
         Contact earlier = byAddress.remove(sender.toString());
         if (byAddress.size() == ADDRESSES_MAX) {
             byAddress.remove(byAddress.keySet().iterator().next());
         }
         byAddress.put(sender.toString(), new Contact(greeting, nanoClock.getAsLong()));
         return earlier == null ? null : earlier.greeting();
-    }
-
-    void recordNoGreeting(Member member) {
-        var unused = record(member, null);
-    }
-
-    synchronized boolean lacksGreetings(Member member) {
-        return byAddress.containsKey(member.toString()) && latest(member) == null;
     }
 
     @Nullable
@@ -52,7 +43,7 @@ final class Contacts {
         long nowNs = nanoClock.getAsLong();
         Map<String, Greeting> recent = new HashMap<>();
         byAddress.forEach((address, contact) -> {
-            if (contact.greeting() != null && nowNs - contact.atNs() < RECENT_NS) {
+            if (nowNs - contact.atNs() < RECENT_NS) {
                 recent.put(address, contact.greeting());
             }
         });

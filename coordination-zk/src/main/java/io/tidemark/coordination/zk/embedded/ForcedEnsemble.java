@@ -67,10 +67,9 @@ final class ForcedEnsemble {
     private static @Nullable Greeting ask(Member member, Survey.Asker asker) {
         try {
             return asker.ask(member);
-        } catch (GreetingWire.Unanswered earlierRelease) {
+        } catch (GreetingWire.Unanswered closed) {
             throw new CoordinationException(
-                    "another member runs and does not report its state: member=" + member + "; stop it first",
-                    earlierRelease);
+                    "another member runs and does not report its state: member=" + member + "; stop it first", closed);
         } catch (IOException lost) {
             return null;
         }

@@ -75,8 +75,7 @@ final class Greeter {
         try {
             GreetingPace pace = new GreetingPace(to);
             while (!isClosed) {
-                // A member of the earlier release logs an error for each greeting.
-                Outcome outcome = membership.lacksGreetings(to.serverId()) ? Outcome.SETTLED : greet();
+                Outcome outcome = greet();
                 if (wakeUps.tryAcquire(pace.pauseMsAfter(outcome, membership.roster()), TimeUnit.MILLISECONDS)) {
                     wakeUps.drainPermits();
                 }

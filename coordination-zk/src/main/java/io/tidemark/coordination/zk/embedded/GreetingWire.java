@@ -13,10 +13,7 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends and receives greetings. A member of release 99287f3b, which has none, reads the frame as an unknown protocol
- * version on its election port and as an unknown packet on its quorum port, and closes the connection.
- */
+/** Sends and receives greetings. */
 final class GreetingWire {
     static final long MAGIC = 0xd4d4_4d45_4d42_4552L;
     static final int TIMEOUT_MS = 3_000;
@@ -24,7 +21,7 @@ final class GreetingWire {
     private static final int BYTES_MAX = 8 * 1024;
     private static final int FRAME_BYTES = 20;
 
-    /** The other side closed the connection without a reply, as a member without greetings does. */
+    /** The other side closed the connection without a reply, as one with other TLS files does. */
     @SuppressWarnings("serial")
     static final class Unanswered extends IOException {
         Unanswered(IOException cause) {

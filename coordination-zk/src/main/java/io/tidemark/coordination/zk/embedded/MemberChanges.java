@@ -183,7 +183,6 @@ final class MemberChanges implements CoordinationMembers {
      * remains: only the next survey shows whether the change took effect.
      */
     private NotYet propose(Survey survey, Roster next) throws NotYet, InterruptedException {
-        survey.requireUpgraded();
         List<Greeting> serving = survey.serving();
         for (Greeting member : serving) {
             if (!member.chroot().equals(uri.chroot())) {

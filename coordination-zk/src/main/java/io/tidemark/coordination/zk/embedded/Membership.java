@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
@@ -138,20 +137,6 @@ final class Membership {
         if (own.hasQuorum() && own.isForeignTo(theirs) && (earlier == null || !own.isForeignTo(earlier))) {
             log.warn("a member of another cluster is rejected: member={}, {}", sender, own.idsBeside(theirs));
         }
-    }
-
-    /** Release 99287f3b knows only the first list. */
-    boolean admitsWithoutGreeting(long serverId) {
-        Optional<Member> member = roster().withServerId(serverId).filter(listed -> roster().version() == 0);
-        member.ifPresent(contacts::recordNoGreeting);
-        return member.isPresent();
-    }
-
-    boolean lacksGreetings(long serverId) {
-        return roster().version() == 0
-                && roster().withServerId(serverId)
-                        .filter(contacts::lacksGreetings)
-                        .isPresent();
     }
 
     boolean hasData() {

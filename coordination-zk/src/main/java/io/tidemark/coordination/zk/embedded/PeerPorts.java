@@ -19,15 +19,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Hands a connection on the election or the quorum port to ZooKeeper only after an exchange of greetings that admits
  * it. Runs on ZooKeeper's connection threads.
- *
- * <p>A member of release 99287f3b gets a second connection without a greeting. That one uses version 1 of ZooKeeper's
- * election protocol, which the release accepts and never sends. A member with greetings rejects it, so a connection
- * that was merely lost cannot bypass the check.
  */
 final class PeerPorts extends QuorumCnxManager {
     private static final Logger LOG = LoggerFactory.getLogger(PeerPorts.class);
     private static final int THREADS_MAX = 20;
-    private static final int PEEK_BYTES = 24;
 
     private final Membership membership;
     private final @Nullable TlsCache tls;
@@ -100,10 +95,6 @@ final class PeerPorts extends QuorumCnxManager {
                         serverId);
                 socket = null;
             }
-        } catch (GreetingWire.Unanswered earlierRelease) {
-            if (membership.admitsWithoutGreeting(serverId)) {
-                super.initiateConnection(address, serverId);
-            }
         } catch (IOException failed) {
             LOG.debug("cannot connect to a member: member={}", to, failed);
         } finally {
@@ -115,18 +106,10 @@ final class PeerPorts extends QuorumCnxManager {
     public void receiveConnection(Socket socket) {
         try {
             DataInputStream input = new DataInputStream(new BufferedInputStream(socket.getInputStream()));
-            input.mark(PEEK_BYTES);
-            long first = input.readLong();
-            boolean isAdmitted;
-            if (first == GreetingWire.MAGIC) {
-                isAdmitted = answer(socket, input, membership);
-                input.mark(PEEK_BYTES);
-                // A member that only wanted to greet closes the connection.
-                isAdmitted = isAdmitted && input.read() >= 0;
-            } else {
-                isAdmitted = first == PROTOCOL_VERSION_V2 && membership.admitsWithoutGreeting(input.readLong());
-            }
-            if (isAdmitted) {
+            boolean isAdmitted = answer(socket, input, membership);
+            input.mark(1);
+            // A member that only wanted to greet closes the connection.
+            if (isAdmitted && input.read() >= 0) {
                 input.reset();
                 Internals.call(
                         QuorumCnxManager.class,
@@ -146,7 +129,7 @@ final class PeerPorts extends QuorumCnxManager {
     /** Runs before a follower registers with its leader. */
     static void greetLeader(Socket socket, long serverId, Membership membership) throws IOException {
         Member leader = membership.roster().withServerId(serverId).orElse(null);
-        if (leader == null || (!membership.lacksGreetings(serverId) && !greet(socket, leader, membership))) {
+        if (leader == null || !greet(socket, leader, membership)) {
             throw new IOException("this member may not follow the leader: serverId=" + serverId);
         }
     }
@@ -155,17 +138,7 @@ final class PeerPorts extends QuorumCnxManager {
     static void admitFollower(Socket socket, DataInputStream input, Membership membership) throws IOException {
         int timeoutMs = socket.getSoTimeout();
         socket.setSoTimeout(GreetingWire.TIMEOUT_MS);
-        input.mark(PEEK_BYTES);
-        boolean isAdmitted;
-        if (input.readLong() == GreetingWire.MAGIC) {
-            isAdmitted = answer(socket, input, membership);
-        } else {
-            // The packet has a type, a zxid and a length before the server id.
-            input.skipNBytes(Long.BYTES);
-            isAdmitted = membership.lacksGreetings(input.readLong());
-            input.reset();
-        }
-        if (!isAdmitted) {
+        if (!answer(socket, input, membership)) {
             throw new IOException("the follower is not admitted");
         }
         socket.setSoTimeout(timeoutMs);
@@ -180,6 +153,9 @@ final class PeerPorts extends QuorumCnxManager {
     }
 
     private static boolean answer(Socket socket, DataInputStream input, Membership membership) throws IOException {
+        if (input.readLong() != GreetingWire.MAGIC) {
+            return false;
+        }
         Greeting theirs = GreetingWire.readAfterMagic(input);
         Greeting own = membership.greeting();
         if (theirs != null) {

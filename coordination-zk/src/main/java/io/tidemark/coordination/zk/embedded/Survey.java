@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The members' greetings at one moment, as seen from outside. Each address is asked once. Not thread-safe. */
 final class Survey {
-    private static final String CLOSES = "closes the connection; it runs an earlier release, or needs other TLS files";
+    private static final String CLOSES = "closes the connection; it needs other TLS files, or runs release 0.3";
     private static final Comparator<Greeting> AUTHORITY = Comparator.comparing(Greeting::hasQuorum)
             .thenComparing(Greeting::hasData)
             .thenComparingLong(greeting -> greeting.roster().version());
@@ -96,13 +96,6 @@ final class Survey {
     void requireSettled() throws NotYet {
         if (serving().size() < roster().majority()) {
             throw new NotYet("the ensemble has no quorum: members=" + describe() + ", unreachable=" + failures);
-        }
-    }
-
-    /** A member of release 99287f3b would keep using the first list. */
-    void requireUpgraded() throws NotYet {
-        if (failures.containsValue(CLOSES) && roster().version() == 0) {
-            throw new NotYet("every running member must support changes of the list: " + failures);
         }
     }
 

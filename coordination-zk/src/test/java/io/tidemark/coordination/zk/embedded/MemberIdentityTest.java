@@ -16,19 +16,11 @@ import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.spi.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.apache.zookeeper.server.NIOServerCnxnFactory;
-import org.apache.zookeeper.server.admin.DummyAdminServer;
-import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -245,9 +237,9 @@ class MemberIdentityTest {
         }
     }
 
-    // On its ports, a member of release 99287f3b is a plain ZooKeeper server.
+    // The directories of release 99287f3b have no identity file.
     @Test
-    void shouldFormAQuorumWithAMemberWithoutGreetings() throws Exception {
+    void shouldStartAStoppedEnsembleWithoutIdentities() throws Exception {
         try (TestEnsemble ensemble = new TestEnsemble(root, 3, PLAIN)) {
             ensemble.up(1, 2, 3);
             ensemble.write("/key");
@@ -256,40 +248,9 @@ class MemberIdentityTest {
             for (int member = 1; member <= 3; member++) {
                 Files.delete(ensemble.directory(member).resolve(IDENTITY));
             }
-            // The plain server first leads member 1, which is in its epoch, and then follows it.
-            for (int plain : List.of(3, 2)) {
-                QuorumPeer server = startPlain(ensemble, plain);
-                try {
-                    ensemble.up(1);
-                    assertEquals(id, ensemble.greeting(1).ensemble());
-                    ensemble.write("/with-" + plain);
-                    ensemble.stopAll();
-                } finally {
-                    server.shutdown();
-                    server.join();
-                }
-            }
-            ensemble.up(2, 3);
-            assertEquals(id, read(ensemble.directory(3).resolve(IDENTITY)).ensemble());
-            assertTrue(ensemble.holds("/with-2"));
+            ensemble.up(1, 2, 3);
+            assertEquals(id, awaitId(ensemble, 3));
+            assertTrue(ensemble.holds("/key"));
         }
-    }
-
-    private static QuorumPeer startPlain(TestEnsemble ensemble, int id) throws Exception {
-        Map<Long, QuorumPeer.QuorumServer> servers = new HashMap<>();
-        for (int base : ensemble.ports) {
-            long serverId = servers.size() + 1L;
-            servers.put(serverId, new QuorumPeer.QuorumServer(serverId, "127.0.0.1:" + (base + 1) + ":" + (base + 2)));
-        }
-        int port = ensemble.ports.get(id - 1);
-        var clients = new NIOServerCnxnFactory();
-        clients.configure(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0, -1, false);
-        var directory = ensemble.directory(id).resolve("zookeeper").toFile();
-        QuorumPeer server = new QuorumPeer(servers, directory, directory, 3, id, 100, 200, 25, 200, clients);
-        Internals.set(QuorumPeer.class, "adminServer", server, new DummyAdminServer());
-        server.setMinSessionTimeout(200);
-        server.setMaxSessionTimeout(60_000);
-        server.start();
-        return server;
     }
 }
