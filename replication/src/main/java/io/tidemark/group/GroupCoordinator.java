@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -57,7 +56,6 @@ public final class GroupCoordinator {
     private final GroupLog log;
     private final GroupEvents events;
     private final Group.Context context;
-    private final BooleanSupplier hasOlderBrokers;
     private final GroupRoom room;
     private final PendingOffsets pending;
     private long memberIds;
@@ -69,21 +67,18 @@ public final class GroupCoordinator {
     private long rejectionsAtCleanup;
     private long floodRejectionsAtCleanup;
 
-    /** The function looks a topic up by its name. Older brokers would not assign for a group of classic members. */
+    /** The function looks a topic up by its name. */
     public GroupCoordinator(
             int leaderEpoch,
             GroupSettings settings,
             GroupLog log,
             GroupEvents events,
-            Function<String, TopicShape> shapes,
-            BooleanSupplier hasOlderBrokers) {
-        this.hasOlderBrokers = hasOlderBrokers;
+            Function<String, TopicShape> shapes) {
         this.leaderEpoch = leaderEpoch;
         this.settings = settings;
         this.log = log;
         this.events = events;
-        context = new Group.Context(
-                log, settings.initialDelayMs(), shapes, new IncrementalPolicy(settings.memory(), hasOlderBrokers));
+        context = new Group.Context(log, settings.initialDelayMs(), shapes, new IncrementalPolicy(settings.memory()));
         room = new GroupRoom(settings.memory(), events);
         pending = new PendingOffsets(settings.memory());
         rejectionsAtCleanup = settings.memory().otherRejections();
@@ -155,8 +150,7 @@ public final class GroupCoordinator {
 
     /** Returns an empty coordinator for the same epoch, which does not repeat the member ids of this one. */
     public GroupCoordinator successor() {
-        GroupCoordinator next =
-                new GroupCoordinator(leaderEpoch, settings, log, events, context.shapes(), hasOlderBrokers);
+        GroupCoordinator next = new GroupCoordinator(leaderEpoch, settings, log, events, context.shapes());
         next.memberIds = memberIds;
         return next;
     }

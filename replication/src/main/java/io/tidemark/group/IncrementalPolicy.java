@@ -1,6 +1,5 @@
 package io.tidemark.group;
 
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,11 +14,9 @@ final class IncrementalPolicy {
     private static final double ENTRY_SHARE = 0.75;
 
     private final GroupMemory memory;
-    private final BooleanSupplier hasOlderBrokers;
 
-    IncrementalPolicy(GroupMemory memory, BooleanSupplier hasOlderBrokers) {
+    IncrementalPolicy(GroupMemory memory) {
         this.memory = memory;
-        this.hasOlderBrokers = hasOlderBrokers;
     }
 
     /** Returns why the group's leader must assign, or null. */
@@ -28,18 +25,9 @@ final class IncrementalPolicy {
         for (Member member : group.members()) {
             if (!member.allowsIncremental()) {
                 return "member " + member.id
-                        + " has no IncrementalRebalanceListener, or is a client of Kafka or of an earlier release"
-                        + "; subscribe with that interface, use group.protocol=consumer, or upgrade it";
+                        + " has no IncrementalRebalanceListener, or is a client of Kafka"
+                        + "; subscribe with that interface, or use group.protocol=consumer";
             }
-        }
-        return clusterObstacle(group);
-    }
-
-    /** Returns an obstacle other than a member's mark, or null. */
-    @Nullable
-    String clusterObstacle(Group group) {
-        if (hasOlderBrokers.getAsBoolean()) {
-            return "a broker runs an earlier release; finish the upgrade";
         }
         double share = group.isIncremental() ? 1 : ENTRY_SHARE;
         long groupBytes = group.incrementalBytes();

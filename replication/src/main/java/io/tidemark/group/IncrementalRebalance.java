@@ -43,10 +43,8 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>REQUIRED</td><td>One uses the consumer protocol, or the last such member has left and no other has a
  * mark</td><td>When all members are classic and have confirmed the same epoch</td></tr>
  * <tr><td>ALLOWED</td><td>All are classic, and allow incremental rebalances</td><td>By way of ENDING</td></tr>
- * <tr><td>KEPT</td><td>All have a mark, but one has the mark that only release 0.8 sends</td>
- * <td>By way of ENDING, as soon as a partition must move</td></tr>
- * <tr><td>ENDING</td><td>All are classic, but one has no mark, or the {@link IncrementalPolicy} has another
- * obstacle</td><td>When every member has sent a join. No partition moves until then</td></tr>
+ * <tr><td>ENDING</td><td>All are classic, but the {@link IncrementalPolicy} has an obstacle</td>
+ * <td>When every member has sent a join. No partition moves until then</td></tr>
  * </table>
  */
 final class IncrementalRebalance {
@@ -55,11 +53,6 @@ final class IncrementalRebalance {
         REQUIRED,
         /** All members are classic, and the policy has no obstacle. */
         ALLOWED,
-        /**
-         * The only obstacle is {@link RebalanceMark#WITHOUT_CALLBACKS}, which release 0.8 allowed here.
-         * A rebalance would undo the members' positions, so the group ends this mode only when a partition must move.
-         */
-        KEPT,
         /** The policy has an obstacle. The joins wait for each other, and then form a classic generation. */
         ENDING
     }
@@ -289,7 +282,7 @@ final class IncrementalRebalance {
 
     /**
      * Looks for the changes that no classic member reports, and returns whether there are any. These are changes of the
-     * topics, such as added partitions, and of the policy's obstacles, such as a broker of an earlier release.
+     * topics, such as added partitions, and of the policy's obstacles, such as a lack of memory.
      */
     boolean watch(long nowMs) {
         if (!isOptional() || mode == Mode.ENDING || (!ownership.haveTopicsChanged() && nextMode() == mode)) {
@@ -315,10 +308,7 @@ final class IncrementalRebalance {
         if (!areAllClassic() || !(isOptional() || shares.keySet().stream().anyMatch(Member::hasMark))) {
             return Mode.REQUIRED;
         }
-        if (!shares.keySet().stream().allMatch(Member::hasMark) || policy.clusterObstacle(group) != null) {
-            return Mode.ENDING;
-        }
-        return shares.keySet().stream().allMatch(Member::allowsIncremental) ? Mode.ALLOWED : Mode.KEPT;
+        return policy.obstacle(group) == null ? Mode.ALLOWED : Mode.ENDING;
     }
 
     /**
@@ -410,18 +400,13 @@ final class IncrementalRebalance {
     void step(long nowMs) {
         stepAtMs = Long.MAX_VALUE;
         mode = nextMode();
-        // KEPT needs targets too, because they show whether a partition must move. In ENDING, the group's leader will
-        // assign.
-        if (areTargetsStale && mode != Mode.ENDING) {
-            ownership.chooseTargets(shares.values());
-            areTargetsStale = false;
-        }
-        // In KEPT, some member has no callbacks, and its program may seek only once, after its first assignment. Moving
-        // partitions in several steps would undo that seek, so the group moves them in one classic rebalance.
-        if (mode == Mode.ENDING || (mode == Mode.KEPT && ownership.hasMoves())) {
-            mode = Mode.ENDING;
+        if (mode == Mode.ENDING) {
             awaitAllJoins(nowMs);
             return;
+        }
+        if (areTargetsStale) {
+            ownership.chooseTargets(shares.values());
+            areTargetsStale = false;
         }
         Set<MemberShare> changed = new HashSet<>();
         // The callback runs before each change of a member's partitions, so a grant records the epoch that is set here.
@@ -542,7 +527,7 @@ final class IncrementalRebalance {
     }
 
     GroupReply describe() {
-        if (mode == Mode.ENDING || mode == Mode.KEPT) {
+        if (mode == Mode.ENDING) {
             return group.describeClassic(Reconcile.RANGE);
         }
         Map<MemberShare, List<TopicPartition>> targets = ownership.partitionsBy(slot -> slot.target);

@@ -118,7 +118,7 @@ final class Member {
         return RebalanceMark.INCREMENTAL.isIn(subscription(GroupRequest.Reconcile.RANGE));
     }
 
-    /** Returns whether a coordinator of release 0.8 assigns for this member. */
+    /** Returns whether this member can be the reason why a stored group of classic members is incremental. */
     boolean hasMark() {
         return allowsIncremental() || RebalanceMark.WITHOUT_CALLBACKS.isIn(subscription(GroupRequest.Reconcile.RANGE));
     }

@@ -77,10 +77,6 @@ final class Ownership {
         return topics.stream().filter(topic -> !subscribed.containsKey(topic)).toList();
     }
 
-    boolean hasMoves() {
-        return slots.values().stream().anyMatch(PartitionSlot::isMoving);
-    }
-
     boolean haveTopicsChanged() {
         return subscribed.entrySet().stream()
                 .anyMatch(known -> !shapes.apply(known.getKey()).equals(known.getValue()));

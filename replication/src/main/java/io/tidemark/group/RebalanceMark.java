@@ -4,12 +4,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** What a native member allows, as the end of its subscription's user data. Leaders and earlier releases ignore it. */
+/** What a native member allows, as the end of its subscription's user data. Leaders ignore it. */
 public enum RebalanceMark {
     NONE(""),
     /** The coordinator may assign. */
     INCREMENTAL(":incremental"),
-    /** Only release 0.8 sends this, for a consumer without callbacks. It expects rebalances of the whole group. */
+    /** A consumer without callbacks in a group that release 0.8 has stored. Its group becomes classic. */
     WITHOUT_CALLBACKS(":whole:incremental");
 
     private final String text;

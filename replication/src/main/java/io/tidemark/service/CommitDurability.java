@@ -1,6 +1,5 @@
 package io.tidemark.service;
 
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.partition.Durability;
@@ -17,27 +16,28 @@ import org.jspecify.annotations.Nullable;
  * durable than that topic, as it is until the controller has adapted it.
  */
 final class CommitDurability {
-    private static final int SINCE_SCHEMA_VERSION = 3;
 
     private CommitDurability() {}
 
     /** Returns why the request cannot be acknowledged under this state of the coordinator's partition, or null. */
     static @Nullable String shortfall(GroupRequest request, PartitionState own, ClusterImage image) {
-        String found = null;
         if (request instanceof GroupRequest.Commit commit) {
-            found = shortfall(commit.offsets(), own, image);
-        } else if (request instanceof TransactionRequest.Add add) {
-            found = shortfall(add.partitions(), own, image);
-        } else if (request instanceof GroupRequest.DeleteOffsets delete) {
-            found = shortfall(delete.offsets(), own, image);
-        } else if (request instanceof GroupRequest.Delete && own.durability() != Durability.FSYNCED) {
-            found = image.topics().stream()
+            return shortfall(commit.offsets(), own, image);
+        }
+        if (request instanceof TransactionRequest.Add add) {
+            return shortfall(add.partitions(), own, image);
+        }
+        if (request instanceof GroupRequest.DeleteOffsets delete) {
+            return shortfall(delete.offsets(), own, image);
+        }
+        if (request instanceof GroupRequest.Delete && own.durability() != Durability.FSYNCED) {
+            return image.topics().stream()
                     .filter(CommitDurability::isFsynced)
                     .findFirst()
                     .map(CommitDurability::notFsynced)
                     .orElse(null);
         }
-        return found == null || hasOlderController(image) ? null : found;
+        return null;
     }
 
     private static @Nullable String shortfall(List<GroupOffset> offsets, PartitionState own, ClusterImage image) {
@@ -75,11 +75,5 @@ final class CommitDurability {
                 : image.partition(new PartitionId(topic.topicId(), partition))
                         .map(known -> known.state().assignment().size())
                         .orElse(1);
-    }
-
-    /** Such a controller never adapts the groups topic, so commits would stop until a rolling upgrade reaches it. */
-    private static boolean hasOlderController(ClusterImage image) {
-        BrokerRegistration controller = image.brokers().get(image.controllerBroker());
-        return controller != null && controller.schemaVersion() < SINCE_SCHEMA_VERSION;
     }
 }

@@ -74,8 +74,7 @@ final class GroupPartition {
         this.log = log;
         this.warnings = shared.warnings();
         transactions = new PartitionTransactions(shared, replica, log, this::nowMs);
-        coordinator = new GroupCoordinator(
-                replica.leaderEpoch(), settings, log, warnings, this::shapeOf, this::hasOlderBrokers);
+        coordinator = new GroupCoordinator(replica.leaderEpoch(), settings, log, warnings, this::shapeOf);
         long share = settings.memory().limitBytes() / MEMORY_PER_HELD_BYTE;
         heldBytesMax = Math.max(HELD_BYTES_MIN, Math.min(HELD_BYTES_MAX, share));
         loading = error(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the coordinator is loading its groups");
@@ -87,11 +86,6 @@ final class GroupPartition {
         return image.topic(name)
                 .map(topic -> new TopicShape(topic.topicId().hashCode(), topic.partitions()))
                 .orElse(image.mayLackTopics() ? TopicShape.UNKNOWN : TopicShape.ABSENT);
-    }
-
-    private boolean hasOlderBrokers() {
-        return context.image().get().brokers().values().stream()
-                .anyMatch(broker -> broker.schemaVersion() < GroupRequest.Join.INCREMENTAL_SINCE_VERSION);
     }
 
     int number() {

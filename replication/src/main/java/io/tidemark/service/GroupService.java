@@ -128,11 +128,6 @@ public final class GroupService implements LaneService {
                             + message.groupsPartition());
         } else if (denial != null && partial == null) {
             reply = GroupReply.of(ErrorCode.AUTHORIZATION_FAILED, denial);
-        } else if (!olderBrokers(request).isEmpty()) {
-            reply = GroupReply.of(
-                    ErrorCode.UNSUPPORTED_VERSION,
-                    "transactions need release 0.4 on every broker: olderBrokers=" + olderBrokers(request)
-                            + "; finish the upgrade first");
         } else if (noRoom != null || source.isOverfull()) {
             reply = GroupReply.of(ErrorCode.BACK_PRESSURE, noRoom == null ? ErrorCode.BACK_PRESSURE.text() : noRoom);
         } else {
@@ -155,19 +150,6 @@ public final class GroupService implements LaneService {
             source.send(writer.buffer(), 0, writer.length());
         }
         return reply != null;
-    }
-
-    /** An older leader would store a transaction's records without its rules. Open transactions may still end. */
-    private List<Integer> olderBrokers(GroupRequest request) {
-        if (!(request instanceof TransactionRequest.FindTransaction
-                || request instanceof TransactionRequest.Init
-                || request instanceof TransactionRequest.Add)) {
-            return List.of();
-        }
-        return context.image().get().brokers().values().stream()
-                .filter(broker -> broker.schemaVersion() < TransactionRequest.SINCE_VERSION)
-                .map(BrokerRegistration::broker)
-                .toList();
     }
 
     static @Nullable TopicState groupsTopic(ClusterImage image) {

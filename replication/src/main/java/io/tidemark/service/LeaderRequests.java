@@ -16,7 +16,6 @@ import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.PartitionLanes;
 import io.tidemark.wire.Role;
-import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import io.tidemark.wire.sbe.MessageHeaderDecoder;
@@ -204,13 +203,13 @@ final class LeaderRequests {
         link.connection.send(writer.buffer(), 0, writer.length());
     }
 
-    /** Returns null if the partition has no leader that knows transactions. */
+    /** Returns null if the partition has no registered leader. */
     private @Nullable Target leaderOf(PartitionId id) {
         ClusterImage image = context.image().get();
         BrokerRegistration leader = image.partition(id)
                 .map(known -> image.brokers().get(known.state().leader().broker()))
                 .orElse(null);
-        if (leader == null || leader.schemaVersion() < TransactionRequest.SINCE_VERSION) {
+        if (leader == null) {
             return null;
         }
         UUID topicId = id.topicId();

@@ -43,7 +43,6 @@ abstract class CoordinatorCase {
     final Map<String, Integer> partitionCounts = new HashMap<>();
     GroupSettings settings = GroupFixtures.settings(Long.MAX_VALUE, 0, 8 << 20);
     int topicIdHash;
-    boolean hasOlderBrokers;
     boolean appendsFail;
     int recordBytesMax = Integer.MAX_VALUE;
     boolean topicExists = true;
@@ -67,8 +66,7 @@ abstract class CoordinatorCase {
                     return new GroupLog.Result(entries.size(), GroupReply.OK);
                 },
                 events,
-                topic -> new TopicShape(topicIdHash, partitionCounts.getOrDefault(topic, 0)),
-                () -> hasOlderBrokers);
+                topic -> new TopicShape(topicIdHash, partitionCounts.getOrDefault(topic, 0)));
         log.forEach(entry -> assertTrue(next.replay(entry)));
         next.start(nowMs);
         return next;

@@ -154,81 +154,24 @@ class IncrementalPolicyTest extends CoordinatorCase {
         assertEquals(12, plain.owned.size());
     }
 
-    @Test
-    void shouldFollowTheReleasesOfTheBrokers() {
-        hasOlderBrokers = true;
-        Peer a = start("a", "b");
-        assertClassic("earlier release");
-        int assignments = a.assignments;
-        hasOlderBrokers = false;
-        run();
-        assertTrue(describe().hasMemberDetails());
-        assertEquals(assignments, a.assignments);
-        hasOlderBrokers = true;
-        run();
-        assertClassic("earlier release");
-        assertEquals(assignments + 1, a.assignments);
-    }
-
-    /** Each rebalance would make a member that never commits read its partitions again. */
-    @ParameterizedTest
-    @EnumSource(names = {"PLAIN", "PLAIN_OF_0_8"})
-    void shouldNotRebalanceAPlainMemberWhileBrokersAreUpgradedAndRolledBack(Kind kind) {
-        Peer lone = new Peer("a", kind);
-        for (boolean isMixed : List.of(true, false, true, false)) {
-            hasOlderBrokers = isMixed;
-            run();
-            coordinator = load();
-            run();
-            assertEquals(1, lone.assignments);
-        }
-    }
-
     /** In all but the first case, the last join has left a member with an earlier epoch. */
     @ParameterizedTest
     @CsvSource({"2, 6", "4, 6", "5, 6", "3, 2", "5, 2"})
-    void shouldNotRebalanceASettledGroupOfTheEighthReleaseAtAnUpgrade(int members, int partitions) {
+    void shouldGiveAGroupThatTheEighthReleaseHasStoredToANewMember(int members, int partitions) {
         partitionCounts.put("t", partitions);
         storeAsEighthRelease(members);
-        for (int failover = 0; failover < 2; failover++) {
-            coordinator = load();
-            assertRebalances(0);
-            ok(peers.get(0).commit());
-        }
-    }
-
-    @Test
-    void shouldNotRebalanceAGroupOfTheEighthReleaseForARestartOfAStaticMember() {
-        storeAsEighthRelease(5);
+        peers.clear();
         coordinator = load();
-        Peer previous = peers.remove(4);
-        Peer restarted = new Peer(previous.member.instanceId(), Kind.PLAIN_OF_0_8);
-        // Its first assignment is no rebalance.
-        restarted.assignments = -1;
-        assertRebalances(0);
-        assertEquals(previous.owned, restarted.owned);
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"join", "leave", "partitions", "partitions before the load"})
-    void shouldRebalanceAGroupOfTheEighthReleaseOnceAndAsAWholeAtItsNextChange(String change) {
-        partitionCounts.put("t", 6);
-        storeAsEighthRelease(4);
-        if (change.equals("partitions before the load")) {
-            partitionCounts.put("t", 7);
+        assertEquals(members, describe().members().size());
+        Peer next = new Peer("new", Kind.PLAIN);
+        // The stored members never return, so their sessions must expire.
+        for (int i = 0; i < 100 && next.owned.isEmpty(); i++) {
+            next.step();
+            advance(1_000);
         }
-        coordinator = load();
-        switch (change) {
-            case "join" -> new Peer("m4", Kind.PLAIN_OF_0_8).step();
-            case "leave" -> peers.get(3).leave();
-            default -> partitionCounts.put("t", 7);
-        }
-        assertRebalances(1);
-        assertEquals(
-                partitionCounts.get("t"),
-                peers.stream().mapToInt(peer -> peer.owned.size()).sum());
-        assertTrue(peers.stream()
-                .allMatch(peer -> peer.member.generation() == describe().group().generation()));
+        run();
+        assertEquals(partitions, next.owned.size());
+        assertClassic("has no IncrementalRebalanceListener");
     }
 
     /** Leaves the record that release 0.8 wrote after consumers without callbacks had joined one after the other. */
@@ -238,43 +181,26 @@ class IncrementalPolicyTest extends CoordinatorCase {
                 (entries, transaction) -> fail("nothing is appended"),
                 0,
                 topic -> TopicShape.UNKNOWN,
-                new IncrementalPolicy(settings.memory(), () -> false));
+                new IncrementalPolicy(settings.memory()));
         Group stored = new Group("g", context);
         log.forEach(entry -> GroupRecords.apply(entry, id -> stored, new PendingOffsets(settings.memory())));
         assertTrue(stored.isIncremental());
         for (Peer peer : peers) {
             peer.kind = Kind.PLAIN_OF_0_8;
-            peer.assignments = 0;
             Objects.requireNonNull(stored.find(peer.member.memberId(), "")).rejoin(peer.joinRequest());
         }
         log.add(stored.toRecord(0));
     }
 
-    private void assertRebalances(int expected) {
-        run();
-        assertEquals(
-                Collections.nCopies(peers.size(), expected),
-                peers.stream().map(peer -> peer.assignments).toList());
-        assertClassic("has no IncrementalRebalanceListener");
-        GroupReply described = describe();
-        assertEquals("Stable", described.group().state());
-        assertEquals("range", described.group().protocol());
-        assertEquals(
-                peers.stream().map(peer -> peer.owned).toList(),
-                described.members().stream()
-                        .map(member -> ConsumerProtocol.decodeAssignment(member.assignment()))
-                        .toList());
-    }
-
     @Test
     void shouldLetAMemberWithAnEarlierEpochCommitBeforeALoadedGroupBecomesClassic() {
         partitionCounts.put("t", 1);
-        Peer owner = start("a", "b");
-        hasOlderBrokers = true;
+        storeAsEighthRelease(2);
+        Peer owner = peers.get(0);
         coordinator = load();
         ok(owner.commit());
         assertShares("[[0], []]");
-        assertClassic("earlier release");
+        assertClassic("has no IncrementalRebalanceListener");
     }
 
     @Test
@@ -367,7 +293,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
             assertEquals("Stable", describe().group().state());
             assertEquals(12, peers.stream().mapToInt(peer -> peer.owned.size()).sum());
             assertEquals(
-                    !hasOlderBrokers && peers.stream().allMatch(peer -> peer.kind == Kind.INCREMENTAL),
+                    peers.stream().allMatch(peer -> peer.kind == Kind.INCREMENTAL),
                     describe().hasMemberDetails());
             log.subList(0, log.size() - 1).clear();
         }
@@ -379,8 +305,7 @@ class IncrementalPolicyTest extends CoordinatorCase {
             case 0, 1 -> {
                 String name = "m" + random.nextInt(4);
                 peers.removeIf(each -> each.member.instanceId().equals(name));
-                Kind plain = random.nextBoolean() ? Kind.PLAIN : Kind.PLAIN_OF_0_8;
-                new Peer(name, random.nextInt(6) == 0 ? plain : Kind.INCREMENTAL).step();
+                new Peer(name, random.nextInt(6) == 0 ? Kind.PLAIN : Kind.INCREMENTAL).step();
             }
             case 2 -> {
                 if (peers.size() > 1) {
@@ -397,7 +322,6 @@ class IncrementalPolicyTest extends CoordinatorCase {
             case 4 -> peer.loseReply();
             case 5 -> peer.isBusy = !peer.isBusy;
             case 6 -> appendsFail = random.nextInt(4) == 0;
-            case 7 -> hasOlderBrokers = random.nextInt(8) == 0;
             default -> peer.step();
         }
         advance(10);

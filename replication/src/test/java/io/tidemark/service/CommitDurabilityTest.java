@@ -3,11 +3,9 @@ package io.tidemark.service;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
-import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -16,7 +14,6 @@ import io.tidemark.partition.StateVersion;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupRequest;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -30,27 +27,22 @@ class CommitDurabilityTest {
                 commit(STRICT, 0),
                 new GroupRequest.DeleteOffsets("g", offsets(STRICT, 0)),
                 new GroupRequest.Delete("g"))) {
-            assertNotNull(CommitDurability.shortfall(request, state(Durability.REPLICATED, 3), image(3)));
-            assertNotNull(CommitDurability.shortfall(request, state(Durability.FSYNCING, 3), image(3)));
-            assertNull(CommitDurability.shortfall(request, state(Durability.FSYNCED, 3), image(3)));
+            assertNotNull(CommitDurability.shortfall(request, state(Durability.REPLICATED, 3), image()));
+            assertNotNull(CommitDurability.shortfall(request, state(Durability.FSYNCING, 3), image()));
+            assertNull(CommitDurability.shortfall(request, state(Durability.FSYNCED, 3), image()));
         }
     }
 
     @Test
     void shouldRequireTheMinIsrOfTheCommittedTopicOnly() {
-        assertNotNull(CommitDurability.shortfall(commit(STRICT, 0), state(Durability.FSYNCED, 2), image(3)));
-        assertNull(CommitDurability.shortfall(commit(PLAIN, 0), state(Durability.REPLICATED, 2), image(3)));
+        assertNotNull(CommitDurability.shortfall(commit(STRICT, 0), state(Durability.FSYNCED, 2), image()));
+        assertNull(CommitDurability.shortfall(commit(PLAIN, 0), state(Durability.REPLICATED, 2), image()));
     }
 
     @Test
     void shouldAcceptPartitionsThatDoNotExist() {
-        assertNull(CommitDurability.shortfall(commit(STRICT, -1), state(Durability.FSYNCED, 2), image(3)));
-        assertNull(CommitDurability.shortfall(commit(STRICT, 1), state(Durability.FSYNCED, 2), image(3)));
-    }
-
-    @Test
-    void shouldNotWaitForAControllerOfAnEarlierRelease() {
-        assertNull(CommitDurability.shortfall(commit(STRICT, 0), state(Durability.REPLICATED, 3), image(2)));
+        assertNull(CommitDurability.shortfall(commit(STRICT, -1), state(Durability.FSYNCED, 2), image()));
+        assertNull(CommitDurability.shortfall(commit(STRICT, 1), state(Durability.FSYNCED, 2), image()));
     }
 
     private static GroupRequest commit(TopicState topic, int partition) {
@@ -68,29 +60,8 @@ class CommitDurabilityTest {
         return PartitionState.initial(replicas, isr, 2, durability, 1);
     }
 
-    private static ClusterImage image(int controllerSchema) {
-        BrokerRegistration controller = new BrokerRegistration(
-                1,
-                1,
-                1,
-                1,
-                "h",
-                1,
-                1,
-                "",
-                "s",
-                BrokerRegistration.Status.RUNNING,
-                controllerSchema,
-                null,
-                0,
-                0,
-                FileNames.CASE_SENSITIVE,
-                /* knowsLostEntries= */ false,
-                "",
-                null);
-        ClusterImage.Builder image = ClusterImage.empty("c").toBuilder()
-                .brokers(Map.of(1, controller))
-                .controller(1, 1);
+    private static ClusterImage image() {
+        ClusterImage.Builder image = ClusterImage.empty("c").toBuilder();
         for (TopicState topic : List.of(STRICT, PLAIN)) {
             image.topic(topic)
                     .partition(

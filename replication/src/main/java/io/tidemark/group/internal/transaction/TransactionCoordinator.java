@@ -122,7 +122,7 @@ public final class TransactionCoordinator {
     /** Returns whether {@link #handle} would not wait for the disk. Otherwise has the log loaded; ask again later. */
     public boolean prepare(TransactionRequest request) {
         return request instanceof TransactionRequest.ListTransactions list
-                ? list.onlyOpen() || list.page() < 0 || ids.prepareList(list.page())
+                ? list.onlyOpen() || ids.prepareList(Math.max(0, list.page()))
                 : request.id().isEmpty() || ids.prepare(request.id());
     }
 
@@ -244,13 +244,8 @@ public final class TransactionCoordinator {
         long next = TransactionIds.END;
         if (list.onlyOpen()) {
             ids.forEachOpen((id, record) -> listed.add(summary(id, record)));
-        } else if (list.page() >= 0 || ids.isAllOnHeap()) {
-            next = ids.list(Math.max(0, list.page()), (id, record) -> listed.add(summary(id, record)));
         } else {
-            return GroupReply.of(
-                    ErrorCode.INVALID_REQUEST,
-                    "too many transactional ids for one reply: ids=" + ids.size()
-                            + "; upgrade the client to list them");
+            next = ids.list(Math.max(0, list.page()), (id, record) -> listed.add(summary(id, record)));
         }
         return GroupReply.OK.withTransactions(listed).withNextPage(next);
     }

@@ -167,11 +167,6 @@ final class TransactionIds {
         open.values().forEach(id -> action.accept(id, kept(id).record));
     }
 
-    /** Returns whether {@link #list} would return every id in one page. */
-    boolean isAllOnHeap() {
-        return index.size() == 0;
-    }
-
     /** As {@link #prepare}, for {@link #list}. */
     boolean prepareList(long from) {
         long first = index.first(from);
