@@ -214,7 +214,7 @@ final class Applier implements Runnable, RecordHandler, Replica.Events {
         return topic;
     }
 
-    /** Repeats until the controller knows the setting, because brokers may be upgraded after the hosts. */
+    /** Repeats after a failure that may pass, such as a change of the controller. */
     private void setQuorumIfDue() {
         if (!withoutQuorum.isEmpty() && System.nanoTime() - nextQuorumNs >= 0) {
             withoutQuorum.removeIf(name -> Topics.setQuorum(context.client.admin(), name));

@@ -41,14 +41,7 @@ final class Topics {
     static TopicDescription ensure(Admin admin, String name, Settings settings) {
         // Describing a missing topic would wait for it to appear.
         if (!admin.listTopics().contains(name)) {
-            try {
-                create(admin, name, settings, settings.durability() == NewTopic.Durability.FSYNCED);
-            } catch (TidemarkException e) {
-                if (!isUnknownQuorum(e)) {
-                    throw e;
-                }
-                create(admin, name, settings, false);
-            }
+            create(admin, name, settings);
         }
         return admin.describeTopic(name);
     }
@@ -69,7 +62,7 @@ final class Topics {
         } catch (ClientClosedException e) {
             throw e;
         } catch (TidemarkException e) {
-            if (e.retriable() || isUnknownQuorum(e)) {
+            if (e.retriable()) {
                 LOG.debug("cannot set {} on topic {} yet", RECOVERY_QUORUM, name, e);
                 return false;
             }
@@ -83,13 +76,7 @@ final class Topics {
         return true;
     }
 
-    /** A controller of an earlier release rejects the setting. */
-    private static boolean isUnknownQuorum(TidemarkException e) {
-        return e.reason() == ErrorCode.INVALID_REQUEST
-                && String.valueOf(e.getMessage()).contains(RECOVERY_QUORUM);
-    }
-
-    private static void create(Admin admin, String name, Settings settings, boolean withQuorum) {
+    private static void create(Admin admin, String name, Settings settings) {
         final NewTopic.Builder topic = NewTopic.builder(name)
                 .partitions(1)
                 .durability(settings.durability())
@@ -97,7 +84,7 @@ final class Topics {
                 .setting(UNCLEAN_ELECTION, "false")
                 .setting("segment.bytes", Integer.toString(SEGMENT_BYTES))
                 .ifNotExists();
-        if (withQuorum) {
+        if (settings.durability() == NewTopic.Durability.FSYNCED) {
             topic.setting(RECOVERY_QUORUM, MAJORITY);
         }
         if (settings.replicas() > 0) {

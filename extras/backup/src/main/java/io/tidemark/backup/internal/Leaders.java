@@ -91,24 +91,13 @@ final class Leaders implements AutoCloseable {
                     context.metadata().borrow(name.topic());
                     context.calls().add(call);
                 }));
-        final Map<TopicPartition, Integer> withoutEpochs = new HashMap<>();
         // The calls time out first, and then say why.
-        final Map<TopicPartition, OffsetsCall.Offsets> found = await(results, 2 * TIMEOUT_NS, (name, failure) -> {
-            if (failure.reason() == ErrorCode.UNSUPPORTED_VERSION && epochs.getOrDefault(name, -1) >= 0) {
-                withoutEpochs.put(name, -1);
-            } else {
-                onFailure.accept(name, failure);
-            }
-        });
-        if (!withoutEpochs.isEmpty()) {
-            found.putAll(bounds(withoutEpochs, onFailure));
-        }
-        return found;
+        return await(results, 2 * TIMEOUT_NS, onFailure);
     }
 
     /**
      * Returns end offsets above every record that was committed before the call. A partition that is below min ISR
-     * commits nothing, and confirms no barrier. Its high watermark is used, also for a broker without barriers.
+     * commits nothing, and confirms no barrier. Its high watermark is used.
      */
     Map<TopicPartition, Long> ends(
             Collection<TopicPartition> names,
@@ -131,13 +120,7 @@ final class Leaders implements AutoCloseable {
                     }
                     return started;
                 });
-        final Map<TopicPartition, Long> ends = await(barriers, TIMEOUT_NS, (name, failure) -> {
-            if (failure.reason() == ErrorCode.UNSUPPORTED_VERSION) {
-                unconfirmed.put(name, -1);
-            } else {
-                onFailure.accept(name, failure);
-            }
-        });
+        final Map<TopicPartition, Long> ends = await(barriers, TIMEOUT_NS, onFailure);
         bounds(unconfirmed, onFailure).forEach((name, offsets) -> ends.put(name, offsets.end()));
         return ends;
     }
