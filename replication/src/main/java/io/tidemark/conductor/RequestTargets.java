@@ -8,7 +8,6 @@ import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.coordination.EnsembleMember;
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.LogEnd;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -136,13 +135,7 @@ final class RequestTargets implements ControlRequests.Host {
 
     @Override
     public Optional<LogEnd> logEnd(PartitionId id) {
-        StoredPartition known = view.partition(id);
-        Map<Integer, BrokerRegistration> brokers = view.registrations();
-        BrokerRegistration own = brokers.get(roles.brokerId());
-        boolean isHidden = known != null
-                && own != null
-                && own.isMistakenForCopy(known.state(), brokers.get(view.controllerBroker()));
-        return isHidden ? Optional.of(LogEnd.CORRUPT) : roles.logEnd(id);
+        return roles.logEnd(id);
     }
 
     @Override

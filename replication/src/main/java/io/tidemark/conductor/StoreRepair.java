@@ -3,7 +3,6 @@ package io.tidemark.conductor;
 import static io.tidemark.metadata.ShellWords.shellWord;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Entry;
@@ -26,7 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,7 +49,6 @@ final class StoreRepair {
     private final ConductorState state;
     private final ConductorContext context;
     private final RoleDriver roles;
-    private final Consumer<String> onRejected;
     private final int brokerId;
 
     private @Nullable Run run;
@@ -63,7 +60,6 @@ final class StoreRepair {
         this.state = state;
         this.context = state.context();
         this.roles = roles;
-        this.onRejected = state.onRejected();
         this.brokerId = roles.brokerId();
     }
 
@@ -122,15 +118,6 @@ final class StoreRepair {
         }
         String uri = store.replaceFirst("^datasource:", "postgresql://HOST/DATABASE/");
         return "run `tidemark metadata rebuild --live --to " + shellWord(uri) + " " + flags + "`";
-    }
-
-    /** Such a broker never reports, and fails when it finds the marker. */
-    private boolean hasEarlierRelease() {
-        ClusterView view = state.view();
-        return view.latestRegistrations().stream()
-                .filter(seen -> seen.release().isEmpty())
-                .anyMatch(seen ->
-                        view.states().stream().anyMatch(known -> known.state().isReplica(seen.broker())));
     }
 
     private final class Run {
@@ -269,11 +256,6 @@ final class StoreRepair {
         }
 
         private void fenced() {
-            if (hasEarlierRelease()) {
-                onRejected.accept(evidence.orElse(StoreRollback.message("another broker has found that"))
-                        + "; a broker of an earlier release cannot take part in a repair, so stop all brokers and"
-                        + " run `tidemark metadata rebuild`");
-            }
             hasOwnRound = true;
             evidence = Optional.empty();
         }
@@ -331,7 +313,7 @@ final class StoreRepair {
             }
             if (!result.missing().isEmpty()) {
                 return "brokers " + result.missing()
-                        + "; start them or read their logs, and upgrade any broker of 0.6; if they are gone, "
+                        + "; start them or read their logs; if they are gone, "
                         + advice(flags);
             }
             return "consent, because acknowledged records may be lost: risks="

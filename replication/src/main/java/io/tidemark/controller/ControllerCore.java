@@ -64,8 +64,7 @@ public final class ControllerCore {
         this.out = out;
         this.balance = new PreferredLeaderBalance(settings);
         this.unclean = new UncleanElections(settings.electionWaitNs());
-        this.topics = new TopicRequestHandler(
-                controllerEpoch, random, out, isDeletionAllowed, settings.brokerWide(), this::partition);
+        this.topics = new TopicRequestHandler(controllerEpoch, random, out, isDeletionAllowed, this::partition);
         this.growthTargets = new GrowthTargets(out);
         this.growth = new ReplicaGrowth(topics, drained, growthTargets);
         this.partitionRequests = new PartitionRequestHandler(out, growth);
@@ -164,7 +163,7 @@ public final class ControllerCore {
         } else if (request instanceof DeleteTopic delete) {
             topics.delete(requestId, delete);
         } else if (request instanceof AlterTopic alter) {
-            topics.alter(requestId, alter, dead.without(brokers));
+            topics.alter(requestId, alter);
         } else if (request instanceof PartitionChanges changes) {
             for (PartitionId id : partitionRequests.open(requestId, changes, topics)) {
                 Slot slot = partitions.get(id);

@@ -1,7 +1,5 @@
 package io.tidemark.controller;
 
-import java.util.Map;
-
 /**
  * Controller configuration.
  *
@@ -9,17 +7,8 @@ import java.util.Map;
  * @param imbalancePercent the share of a broker's preferred partitions that others may lead before a rebalance
  * @param balanceIntervalNs the time between balance checks
  * @param electionWaitNs how long an automatic unclean election waits for an ISR or ELR member to return
- * @param brokerWide see {@link TopicDefaults#brokerWide}
  */
 public record ControllerSettings(
-        boolean isBalancing,
-        int imbalancePercent,
-        long balanceIntervalNs,
-        long electionWaitNs,
-        Map<String, String> brokerWide) {
+        boolean isBalancing, int imbalancePercent, long balanceIntervalNs, long electionWaitNs) {
     public static final ControllerSettings DEFAULT = new ControllerSettings(true, 10, 60_000_000_000L, 10_000_000_000L);
-
-    public ControllerSettings(boolean isBalancing, int imbalancePercent, long balanceIntervalNs, long electionWaitNs) {
-        this(isBalancing, imbalancePercent, balanceIntervalNs, electionWaitNs, Map.of());
-    }
 }

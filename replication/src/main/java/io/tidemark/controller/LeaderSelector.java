@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,9 +39,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Source: KIP-966 (eligible leader replicas, unclean shutdown), KIP-841, KIP-903, KIP-106 (no unclean election).
  */
 public final class LeaderSelector {
-    /** The schema version from which a leader keeps {@link PartitionState#yieldedBy} up to date. */
-    private static final int CHECKS_PREFERRED_SINCE = 6;
-
     private LeaderSelector() {}
 
     /** Replaces a leader that is no longer registered, even if its broker has a later incarnation (R6). */
@@ -127,18 +123,10 @@ public final class LeaderSelector {
                     + state.target() + "; wait for it to finish, or cancel it");
         }
         return preferred(state, liveBrokers)
-                .map(next -> wouldYield(state, liveBrokers) ? keptLeader(name, state) : PartitionDecision.write(next))
+                .map(next -> state.isPreferredYielding() ? keptLeader(name, state) : PartitionDecision.write(next))
                 .orElseGet(() -> PartitionDecision.rejected("the preferred leader is not available: partition=" + name
                         + ", broker=" + broker + ", isr=" + state.isr()
                         + "; start the broker and wait for it to join the ISR"));
-    }
-
-    /** A leader of an earlier release does not withdraw the mark, and such a follower does not list the records. */
-    private static boolean wouldYield(PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
-        return state.isPreferredYielding()
-                && Stream.of(state.leader(), state.yieldedBy())
-                        .map(replica -> liveBrokers.get(replica.broker()))
-                        .allMatch(broker -> broker != null && broker.schemaVersion() >= CHECKS_PREFERRED_SINCE);
     }
 
     private static PartitionDecision keptLeader(String name, PartitionState state) {

@@ -71,11 +71,11 @@ public final class ReplicaGrowth {
                         .anyMatch(broker -> liveBrokers.containsKey(broker) && isBehind(state, broker))) {
             queued.remove(id);
             copying.add(id);
-            return whileCopying(topic, id, state, liveBrokers);
+            return whileCopying(id, state, liveBrokers);
         }
         targets.forget(id);
         Optional<PartitionState> step =
-                isLed && mayAdd(state, liveBrokers) ? withNewReplica(topic, id, state, liveBrokers) : Optional.empty();
+                isLed && mayAdd(state, liveBrokers) ? withNewReplica(id, state, liveBrokers) : Optional.empty();
         if (step.isEmpty()) {
             forget(id);
         } else if (!copying.contains(id)) {
@@ -86,7 +86,7 @@ public final class ReplicaGrowth {
     }
 
     private Optional<PartitionState> whileCopying(
-            TopicState topic, PartitionId id, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
+            PartitionId id, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         BrokerRegistration added =
                 isStep(state) ? liveBrokers.get(state.adding().get(0)) : null;
         if (added == null) {
@@ -97,7 +97,7 @@ public final class ReplicaGrowth {
         if (!targets.avoids(processOf(added))) {
             return Optional.empty();
         }
-        return withNewReplica(topic, id, state, liveBrokers)
+        return withNewReplica(id, state, liveBrokers)
                 .or(() -> Optional.ofNullable(PartitionReassignment.cancel(id.toString(), state, liveBrokers)
                         .next()));
     }
@@ -128,7 +128,7 @@ public final class ReplicaGrowth {
     }
 
     private Optional<PartitionState> withNewReplica(
-            TopicState topic, PartitionId id, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
+            PartitionId id, PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {
         List<String> racks = liveBrokers.values().stream()
                 .filter(broker -> state.assignment().contains(broker.broker()))
                 .map(BrokerRegistration::rack)
@@ -138,7 +138,6 @@ public final class ReplicaGrowth {
                 .filter(broker -> broker.isRunning()
                         && !drained.excludes(broker)
                         && !targets.avoids(processOf(broker))
-                        && broker.schemaVersion() >= topic.config().sinceVersion()
                         && !state.isReplica(broker.broker()))
                 .toList();
         boolean hasOtherRack = free.stream().anyMatch(broker -> !racks.contains(broker.rack()));

@@ -2,13 +2,10 @@ package io.tidemark.controller;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.GrowthScope;
-import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.UUID;
 
 /**
@@ -148,29 +145,6 @@ public final class TopicCreation {
                         orDefault(request.minIsr(), MIN_ISR_DEFAULT),
                         request.durability())
                 .configured(request.config());
-    }
-
-    /**
-     * Rejects valid settings that a running broker would not enforce.
-     *
-     * @param brokerWide see {@link TopicDefaults#brokerWide}; an older broker applies these values anyway
-     */
-    public static Optional<String> versionRejection(
-            String topic,
-            Map<String, String> settings,
-            Map<String, String> brokerWide,
-            List<BrokerRegistration> running) {
-        Map<String, String> differing = new TreeMap<>(new TopicConfig(settings).toMap());
-        brokerWide.forEach(differing::remove);
-        TopicConfig config = new TopicConfig(differing);
-        int version = config.sinceVersion();
-        List<Integer> outdated = ids(running.stream()
-                .filter(broker -> broker.schemaVersion() < version)
-                .toList());
-        return outdated.isEmpty()
-                ? Optional.empty()
-                : Optional.of("some brokers are too old for these settings: topic=" + topic + ", config="
-                        + config.toMap() + ", brokers=" + outdated + "; upgrade them first");
     }
 
     static String existsMessage(String name) {

@@ -9,7 +9,7 @@ import java.util.Map;
  *
  * @param replicationFactor {@link CreateTopic#DEFAULT} to choose by the number of brokers
  * @param config overrides that are stored with each new topic
- * @param brokerWide the broker's values of the topic settings that only brokers of version 2 enforce
+ * @param brokerWide the broker's values of further topic settings, which are not stored with a topic
  */
 public record TopicDefaults(
         int partitions, int replicationFactor, int minIsr, TopicConfig config, Map<String, String> brokerWide) {

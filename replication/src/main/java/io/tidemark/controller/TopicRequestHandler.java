@@ -7,7 +7,6 @@ import io.tidemark.image.VersionedState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
-import io.tidemark.wire.GroupsTopic;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,7 +32,6 @@ final class TopicRequestHandler {
     private final RandomGenerator random;
     private final ControllerDecisions out;
     private final boolean isDeletionAllowed;
-    private final Map<String, String> brokerWide;
     private final Function<PartitionId, Optional<VersionedState>> states;
     private final Map<String, TopicState> topics = new TreeMap<>();
     private final Map<Long, TopicChange> inFlight = new HashMap<>();
@@ -56,14 +54,12 @@ final class TopicRequestHandler {
             RandomGenerator random,
             ControllerDecisions out,
             boolean isDeletionAllowed,
-            Map<String, String> brokerWide,
             Function<PartitionId, Optional<VersionedState>> states) {
         this.states = states;
         this.controllerEpoch = controllerEpoch;
         this.random = random;
         this.out = out;
         this.isDeletionAllowed = isDeletionAllowed;
-        this.brokerWide = brokerWide;
     }
 
     /** Records a stored topic, unless it was deleted or a newer revision is known. */
@@ -153,8 +149,6 @@ final class TopicRequestHandler {
         List<BrokerRegistration> running = running(brokers);
         Optional<AdminResult> rejection = TopicCreation.mistake(request)
                 .or(() -> nameRejection(request.name()))
-                .or(() -> TopicCreation.versionRejection(
-                        request.name(), request.config().toMap(), brokerWide, running))
                 .<AdminResult>map(AdminResult.Rejected::new)
                 .or(() -> TopicCreation.missingBrokers(request, running).map(TopicRequestHandler::lacksBrokers));
         if (rejection.isPresent()) {
@@ -181,13 +175,9 @@ final class TopicRequestHandler {
 
     void createGroupsTopic(long requestId, CreateGroupsTopic request, Map<Integer, BrokerRegistration> brokers) {
         List<BrokerRegistration> running = running(brokers);
-        Optional<String> outdated =
-                TopicCreation.versionRejection(GroupsTopic.NAME, GroupsTopicPolicy.CONFIG.toMap(), brokerWide, running);
         if (topics.values().stream().anyMatch(TopicState::isInternal)
                 || inFlight.values().stream().anyMatch(change -> change.topic().isInternal())) {
             out.reply(requestId, new AdminResult.Exists("the groups topic exists or is being created"));
-        } else if (outdated.isPresent()) {
-            out.reply(requestId, new AdminResult.Rejected(outdated.get()));
         } else if (running.isEmpty()) {
             out.reply(requestId, new AdminResult.Busy("no broker is running"));
         } else {
@@ -393,7 +383,7 @@ final class TopicRequestHandler {
         }
     }
 
-    void alter(long requestId, AlterTopic request, Map<Integer, BrokerRegistration> brokers) {
+    void alter(long requestId, AlterTopic request) {
         TopicState before = topics.get(request.topic());
         if (changing.contains(request.topic())) {
             out.reply(requestId, new AdminResult.Busy(TopicCreation.busyMessage(request.topic())));
@@ -412,9 +402,7 @@ final class TopicRequestHandler {
             out.reply(requestId, new AdminResult.Rejected(String.valueOf(rejected.getMessage())));
             return;
         }
-        Optional<String> rejection = TopicCreation.versionRejection(
-                        topic.name(), request.changes(), brokerWide, running(brokers))
-                .or(() -> topic.equals(before) ? Optional.empty() : repairRejection(before));
+        Optional<String> rejection = topic.equals(before) ? Optional.empty() : repairRejection(before);
         if (rejection.isPresent()) {
             out.reply(requestId, new AdminResult.Rejected(rejection.get()));
         } else if (topic.equals(before)) {

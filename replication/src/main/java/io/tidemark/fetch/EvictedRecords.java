@@ -51,10 +51,8 @@ public final class EvictedRecords {
                 || fetch.session.broker != leader.state().assignment().get(0)) {
             return;
         }
-        // A follower of an earlier release shows it only by yielding.
-        boolean isLower = fetch.kept.yieldsAboveBytes < 0
-                ? leader.state().yieldedBy().broker() == fetch.session.broker
-                : fetch.kept.yieldsAboveBytes < partition.log.replicaRetention().limitBytes();
+        boolean isLower =
+                fetch.kept.yieldsAboveBytes < partition.log.replicaRetention().limitBytes();
         boolean wouldYield = isLower && partition.log.logStartOffset() < fetch.kept.logStartOffset;
         leader.onPreferredChecked(fetch.session.incarnation, wouldYield);
     }

@@ -51,7 +51,7 @@ final class FetchEntry {
     /** Whether the last data sent was so little that the next may use a reply's spare room. */
     boolean isLight = true;
 
-    /** What the follower keeps (R36). The numbers are negative if its schema version lacks them. */
+    /** What the follower keeps (R36). */
     static final class Kept {
         long logStartOffset;
         long limitBytes;
@@ -94,7 +94,6 @@ final class FetchEntry {
 
     /** Arms the entry with the position in a request. */
     void onListed(FetchRequestDecoder.PartitionsDecoder listed) {
-        // The field is negative before schema version 4.
         long listedReadOffset = Math.max(listed.fetchOffset(), listed.readOffset());
         if (readOffset != listedReadOffset) {
             readOffset = listedReadOffset;
@@ -116,7 +115,6 @@ final class FetchEntry {
         leaderEpoch = listed.leaderEpoch();
         fetchOffset = listed.fetchOffset();
         lastFetchedEpoch = listed.lastFetchedEpoch();
-        // The field is negative if the follower is too old to compact.
         cleanedOffset = Math.max(0, listed.cleanedOffset());
         storage = listed.diskFull() == 1 ? ReplicaStorage.FULL : ReplicaStorage.WRITABLE;
         armed = true;

@@ -73,7 +73,7 @@ public final class FollowedPartition {
 
     /** Returns whether consumers may read here once the leader has confirmed the replica. */
     boolean acceptsReads() {
-        return reads.isInSync() && leader != null && leader.servesReaders();
+        return reads.isInSync() && leader != null;
     }
 
     /** Notes a consumer's read, and fetches if that needs a confirmation. */

@@ -15,7 +15,6 @@ import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.FetchReplyDecoder;
-import io.tidemark.wire.sbe.FetchRequestDecoder;
 import io.tidemark.wire.sbe.FetchRequestEncoder;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import java.util.ArrayDeque;
@@ -114,12 +113,6 @@ final class LeaderConnection implements ConnectionHandler {
                 moved.add(partition);
             }
         });
-    }
-
-    /** A leader of an earlier schema version sends a new high watermark only with data or after the fetch wait. */
-    boolean servesReaders() {
-        BrokerRegistration leader = registration;
-        return leader != null && leader.schemaVersion() >= 2;
     }
 
     boolean isUnused() {
@@ -372,7 +365,7 @@ final class LeaderConnection implements ConnectionHandler {
         if (newest && forgotten.isEmpty()) {
             failedLogs.clear();
         }
-        boolean hasDeferred = applier.apply(reply, frame, newest && mayFetchAhead(reply));
+        boolean hasDeferred = applier.apply(reply, frame, newest && mayFetchAhead());
         confirmations.onReply(reply, partitions);
         if (hasDeferred) {
             sendFetch(receivedNs);
@@ -391,11 +384,9 @@ final class LeaderConnection implements ConnectionHandler {
         }
     }
 
-    /** An earlier leader ignores the read offset. An unusual size is negotiated again for each request. */
-    private boolean mayFetchAhead(FetchReplyDecoder reply) {
-        return reply.actingVersion() >= FetchRequestDecoder.PartitionsDecoder.readOffsetSinceVersion()
-                && requestedBytes == fetcher.config.maxBytes()
-                && requestedBytes == size.bytes();
+    /** An unusual size is negotiated again for each request. */
+    private boolean mayFetchAhead() {
+        return requestedBytes == fetcher.config.maxBytes() && requestedBytes == size.bytes();
     }
 
     /** An idle partition is not listed in requests, so the leader would not learn its cleaned offset and log start. */
@@ -425,7 +416,7 @@ final class LeaderConnection implements ConnectionHandler {
         int waitMs = more || size.tryProbe() ? 0 : fetcher.config.maxWaitMs();
         if (replied && !inRead) {
             // Otherwise a reply of the previous size may be on its way, or still in the buffer.
-            requestedBytes = current.reserveReply(wantedBytes());
+            requestedBytes = current.reserveReply(size.bytes());
         }
         FetchRequestEncoder request = writer.fetchRequest();
         request.correlationId(++correlationId)
@@ -456,14 +447,6 @@ final class LeaderConnection implements ConnectionHandler {
         current.send(writer.buffer(), 0, writer.length());
         current.flush();
         return true;
-    }
-
-    /** A leader of schema version 0 does not check that a reply and its last batch fit a frame. */
-    private int wantedBytes() {
-        BrokerRegistration leader = registration;
-        return leader != null && leader.schemaVersion() > 0
-                ? size.bytes()
-                : Math.min(size.bytes(), fetcher.config.maxBytes());
     }
 
     private void drainQueue() {

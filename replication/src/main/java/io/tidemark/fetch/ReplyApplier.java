@@ -101,8 +101,7 @@ final class ReplyApplier {
         } else if (code == ErrorCode.DIVERGED) {
             // Without a truncation, an immediate retry would get the same reply.
             ok = sink.onDiverged(partition, p.divergingEpoch(), p.divergingEndOffset()) && partition.isTruncating;
-        } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE || code == ErrorCode.OFFSET_NOT_AVAILABLE) {
-            // With the second code, a leader of release 0.6 would keep this replica out of the ISR.
+        } else if (code == ErrorCode.OFFSET_OUT_OF_RANGE) {
             ok = sink.onOutOfRange(partition, evictionIn(p));
         } else {
             ok = false;
@@ -149,7 +148,6 @@ final class ReplyApplier {
         }
     }
 
-    /** Ages are negative in the reply of a leader before schema version 4. */
     private static void onPrefixConfirmed(FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p) {
         if (p.ageMs() > 0) {
             partition.log.replicaRetention().adoptAge(p.agedBelow(), p.ageMs());
@@ -159,11 +157,10 @@ final class ReplyApplier {
         }
     }
 
-    /** The range is empty if the leader has evicted nothing, or is too old to tell. */
+    /** The range is empty if the leader has evicted nothing. */
     private static Eviction evictionIn(FetchReplyDecoder.PartitionsDecoder p) {
-        long fromOffset = p.partitionStartOffset() < 0 ? p.logStartOffset() : p.partitionStartOffset();
         return new Eviction(
-                fromOffset,
+                p.partitionStartOffset(),
                 p.logStartOffset(),
                 p.divergingEpoch(),
                 Math.max(0, p.evictionLimitBytes()),

@@ -3,8 +3,6 @@ package io.tidemark.image;
 import io.tidemark.log.FileNames;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.partition.Durability;
-import io.tidemark.partition.PartitionState;
-import io.tidemark.partition.Replica;
 import io.tidemark.wire.PartitionLanes;
 import org.jspecify.annotations.Nullable;
 
@@ -23,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     writes, fsynced or not; 0 if it never was
  * @param partitionMemoryBytes the heap that the broker has for partitions, or 0 if it states no limit
  * @param fileNames how the disk of the data directory treats names
- * @param knowsLostEntries whether the release tells an entry that is marked as {@link Replica#LOST} from an old one
+ * @param knowsLostEntries true from release 0.5 on; a broker of 0.9 hides a marked log from a controller without it
  * @param release unchecked text that is only for display; empty for releases up to 0.5
  * @param retention the defaults for topics that set none; null for releases up to 0.6
  */
@@ -68,17 +66,6 @@ public record BrokerRegistration(
             throw new IllegalArgumentException("invalid broker registration: broker=" + broker + ", lanes=" + lanes
                     + "; a broker has 1 to " + PartitionLanes.LANES_MAX);
         }
-    }
-
-    /**
-     * Returns whether a controller would mistake this broker's lost log for a restored copy. It would then compare the
-     * logs, and elect one without an operator's consent.
-     */
-    public boolean isMistakenForCopy(PartitionState state, @Nullable BrokerRegistration controller) {
-        return state.entryOf(broker) == Replica.LOST
-                && state.assignment().size() + state.adding().size() > 1
-                && copiedAt >= storedSince
-                && (controller == null || !controller.knowsLostEntries);
     }
 
     /** Returns the oldest incarnation whose ISR or ELR entries are still valid under the given durability. */

@@ -1,8 +1,5 @@
 package io.tidemark.move;
 
-import io.tidemark.coordination.Entry;
-import io.tidemark.metadata.MetadataJson;
-import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.MoveRecord;
 import io.tidemark.metadata.StoreKeys;
 import io.tidemark.metadata.StoreMarker;
@@ -11,9 +8,6 @@ import java.util.Optional;
 
 /** Decides from the keys of both stores whether a live move may start. Throws {@link MoveFailure} if not. */
 record MoveChecks(StoreContents source, StoreContents target) {
-    /** The wire schema version of the first release whose brokers take part in a move. */
-    private static final int FIRST_SCHEMA = 2;
-
     /** Returns the operation that has moved the source to the target, or empty if a new move may start. */
     Optional<String> committedOperation() {
         if (target.store().toLowerCase(Locale.ROOT).startsWith("local:")) {
@@ -42,7 +36,6 @@ record MoveChecks(StoreContents source, StoreContents target) {
         if (!phase.isFinal() && phase != MoveRecord.Phase.CHECKING) {
             throw new MoveFailure("another move has just started: source=" + source.store() + "; wait for it to end");
         }
-        source.entries().values().forEach(MoveChecks::checkRelease);
         return Optional.empty();
     }
 
@@ -51,14 +44,5 @@ record MoveChecks(StoreContents source, StoreContents target) {
         return Store.isEmbedded(target.store())
                 && source.marker().isEmpty()
                 && committedOperation().isEmpty();
-    }
-
-    private static void checkRelease(Entry entry) {
-        MetadataKeys.brokerOf(entry.key()).ifPresent(broker -> {
-            if (MetadataJson.decodeBroker(entry.key().path(), entry.value()).schemaVersion() < FIRST_SCHEMA) {
-                throw new MoveFailure("broker " + broker + " runs a release without live moves; nothing was changed;"
-                        + " upgrade it, or stop all brokers and move without --live");
-            }
-        });
     }
 }

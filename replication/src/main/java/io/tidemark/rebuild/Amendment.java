@@ -242,7 +242,7 @@ final class Amendment {
         Map<Integer, LogSummary> usable = new TreeMap<>(logs);
         usable.keySet().removeAll(lostBrokers);
         state.ifPresent(held -> held.repair().failed().forEach(usable::remove));
-        long controllerEpoch = current.counter(MetadataKeys.CONTROLLER_EPOCH);
+        long controllerEpoch = current.controllerEpoch();
         PartitionRebuild partition =
                 new PartitionRebuild(topic, id.partition(), usable, state, brokers, controllerEpoch);
         String name = topic.name() + "-" + id.partition();

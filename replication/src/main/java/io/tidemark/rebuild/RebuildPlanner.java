@@ -61,8 +61,6 @@ public final class RebuildPlanner {
 
     static final String GIVEN_UP = "brokers will quarantine the logs of a topic declared as deleted: ";
 
-    private static final long PRODUCER_ID_MARGIN = 1L << 32;
-
     private final List<Inventory> inventories;
     private final StaleMetadata stale;
     private final BrokerSurvey brokers;
@@ -130,16 +128,8 @@ public final class RebuildPlanner {
         // Brokers reject a controller with an older epoch than they have seen (R12). The margin also shows an absent
         // broker that it has missed a rebuild (R41).
         long controllerEpoch = EPOCH_MARGIN
-                + inventories.stream()
-                        .mapToLong(Inventory::controllerEpoch)
-                        .reduce(stale.counter(MetadataKeys.CONTROLLER_EPOCH), Math::max);
-        // Only brokers of release 0.1 take producer ids from this counter. It is derived from the epoch, so that it
-        // also exceeds the ids issued after an earlier rebuild.
-        long producerIds = Math.max(
-                controllerEpoch * PRODUCER_ID_MARGIN, stale.counter(MetadataKeys.PRODUCER_IDS) + PRODUCER_ID_MARGIN);
-
+                + inventories.stream().mapToLong(Inventory::controllerEpoch).reduce(stale.controllerEpoch(), Math::max);
         values.put(MetadataKeys.CONTROLLER_EPOCH, MetadataJson.encodeNumber(controllerEpoch));
-        values.put(MetadataKeys.PRODUCER_IDS, MetadataJson.encodeNumber(producerIds));
         inventories.forEach(this::addBroker);
         if (stale.incarnations().isEmpty() && !brokers.areRunning()) {
             warnings.add("the store lists no brokers, so check that these are all: brokers=" + brokers.present()

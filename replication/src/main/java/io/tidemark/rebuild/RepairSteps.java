@@ -225,19 +225,8 @@ public record RepairSteps(Store store, Entry marker) {
     private CompletableFuture<RepairSteps> giveUp(Set<UUID> topics, long nowMs) {
         return begin(store, Optional.of(marker), StoreMarker.ofRepair(clusterId(), nowMs), topics)
                 .thenCompose(begun -> awaitOpen(POLLS_MAX))
-                .thenCompose(ended -> store.readAll())
-                .thenApply(found -> {
-                    RepairSteps next =
-                            new RepairSteps(store, found.find(CLUSTER_ID).orElse(marker));
-                    Set<UUID> existing =
-                            new StaleMetadata(found.values()).topics().keySet();
-                    // A writer of release 0.6 does not know the keys that name the topics to give up.
-                    if (!next.isFenced() && topics.stream().anyMatch(existing::contains)) {
-                        throw new MoveFailure("the repair has kept a topic: topicIds=" + topics
-                                + "; upgrade any broker of 0.6, and run the command again");
-                    }
-                    return next;
-                });
+                .thenCompose(ended -> store.get(CLUSTER_ID))
+                .thenApply(id -> new RepairSteps(store, id.orElse(marker)));
     }
 
     private CompletableFuture<Boolean> awaitOpen(int polls) {

@@ -28,7 +28,7 @@ final class StaleMetadata {
     private final Map<PartitionId, PartitionState> states = new HashMap<>();
     private final Map<Integer, Long> incarnations = new TreeMap<>();
     private final Set<Integer> absent = new TreeSet<>();
-    private final Map<Key, Long> counters = new HashMap<>();
+    private long controllerEpoch;
     private final Map<Key, byte[]> retained = new HashMap<>();
     private final List<String> warnings = new ArrayList<>();
 
@@ -55,8 +55,8 @@ final class StaleMetadata {
         } else if (MetadataKeys.BROKER_CHECKPOINTS.isAncestorOf(key)
                 && Arrays.equals(value, MetadataJson.encodeNumber(0))) {
             absent.add(Integer.valueOf(key.name()));
-        } else if (key.equals(MetadataKeys.CONTROLLER_EPOCH) || key.equals(MetadataKeys.PRODUCER_IDS)) {
-            counters.put(key, MetadataJson.decodeNumber(key.path(), value));
+        } else if (key.equals(MetadataKeys.CONTROLLER_EPOCH)) {
+            controllerEpoch = MetadataJson.decodeNumber(key.path(), value);
         } else if (MetadataKeys.ADMIN.isAncestorOf(key)) {
             // A restored request to delete a topic could delete a newer topic of the same name.
             warnings.add("a pending admin request is discarded: key=" + key + "; submit it again if it still applies");
@@ -113,8 +113,8 @@ final class StaleMetadata {
                 .collect(Collectors.toSet());
     }
 
-    long counter(Key key) {
-        return counters.getOrDefault(key, 0L);
+    long controllerEpoch() {
+        return controllerEpoch;
     }
 
     boolean isDeleted(String topic, UUID topicId) {

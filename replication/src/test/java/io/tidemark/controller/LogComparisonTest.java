@@ -150,10 +150,6 @@ final class LogComparisonTest {
         assertTrue(compare(lost, all).withoutLoss().isEmpty());
         assertEquals(-1, leaderByMajority(lost, all));
         assertFalse(compare(lost, all).areOnlyTailsLost());
-        // A controller of 0.4 would compare the logs, because the broker was once restored.
-        assertTrue(restored.isMistakenForCopy(lost, all[1]));
-        assertFalse(restored.isMistakenForCopy(ALL, all[1]));
-        assertFalse(rebooted(A, 9).isMistakenForCopy(lost, all[1]));
     }
 
     private int leaderByMajority(PartitionState state, BrokerRegistration... registered) {

@@ -3,12 +3,10 @@ package io.tidemark.controller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
 import io.tidemark.image.VersionedState;
-import io.tidemark.log.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -194,78 +192,6 @@ class TopicAlterationTest {
         assertEquals(
                 Map.of("cleanup.policy", "compact,delete"),
                 out.creations.get(0).topic().config().toMap());
-    }
-
-    @Test
-    void shouldRejectSettingsThatARunningBrokerDoesNotKnow() {
-        ControllerCore core = started(TOPIC);
-        BrokerRegistration old = new BrokerRegistration(
-                4,
-                1,
-                1,
-                1,
-                "h",
-                1,
-                1,
-                "",
-                "s",
-                BrokerRegistration.Status.RUNNING,
-                0,
-                null,
-                0,
-                0,
-                FileNames.CASE_SENSITIVE,
-                /* knowsLostEntries= */ false,
-                "",
-                null);
-        core.onBrokers(Map.of(1, Fixtures.broker(1, 1, 1), 4, old));
-        AlterTopic compact = set("cleanup.policy", "compact");
-        TopicConfig config = new TopicConfig(compact.changes());
-        assertRejected(core, 1, compact, "brokers=[4]; upgrade them first");
-        assertRejected(
-                core,
-                2,
-                new CreateTopic("u", 1, 1, 1, Durability.REPLICATED, Placement.SPREAD, List.of(), config),
-                "brokers=[4]; upgrade them first");
-        core.admin(3, set("retention.ms", "5"));
-        assertEquals(1, out.creations.size());
-    }
-
-    // Kafka Streams sets the timestamp type on each of its topics, also during an upgrade.
-    @Test
-    void shouldAcceptOnlyWhatABrokerOfVersion1Enforces() {
-        var settings = new ControllerSettings(false, 10, 1, 1, Map.of("message.timestamp.type", "CreateTime"));
-        ControllerCore core = new ControllerCore(7, settings, new Random(1), out, true);
-        BrokerRegistration old = new BrokerRegistration(
-                4,
-                1,
-                1,
-                1,
-                "h",
-                1,
-                1,
-                "",
-                "s",
-                BrokerRegistration.Status.RUNNING,
-                1,
-                null,
-                0,
-                0,
-                FileNames.CASE_SENSITIVE,
-                /* knowsLostEntries= */ false,
-                "",
-                null);
-        core.start(ClusterImage.empty("c").toBuilder()
-                .brokers(Map.of(4, old))
-                .topic(TOPIC)
-                .build());
-        assertRejected(core, 1, set("message.timestamp.type", "LogAppendTime"), "upgrade them first");
-        assertRejected(core, 2, set("max.message.bytes", "5"), "upgrade them first");
-        assertRejected(core, 3, set("flush.ms", "5"), "upgrade them first");
-        assertRejected(core, 4, set("message.timestamp.after.max.ms", "5"), "upgrade them first");
-        Map<String, String> harmless = Map.of("message.timestamp.type", "CreateTime", "compression.type", "zstd");
-        core.admin(5, TopicRequests.alter("t", harmless));
-        assertEquals(harmless, out.creations.get(0).topic().config().toMap());
     }
 
     @Test

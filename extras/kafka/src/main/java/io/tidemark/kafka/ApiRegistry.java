@@ -34,7 +34,6 @@ import io.tidemark.kafka.records.FetchHandler;
 import io.tidemark.kafka.records.ListOffsetsHandler;
 import io.tidemark.kafka.records.OffsetForLeaderEpochHandler;
 import io.tidemark.kafka.records.ProduceHandler;
-import io.tidemark.wire.GroupRequest;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -241,26 +240,18 @@ final class ApiRegistry {
 
     ApiVersionsResponseData versions() {
         ApiVersionsResponseData reply = new ApiVersionsResponseData();
-        // A group can move to any broker.
-        boolean hasConsumerProtocol = broker.image().brokers().values().stream()
-                .allMatch(registered -> registered.schemaVersion() >= GroupRequest.Reconcile.SINCE_VERSION);
-        if (hasConsumerProtocol) {
-            reply.supportedFeatures()
-                    .add(new SupportedFeatureKey()
-                            .setName(GROUP_FEATURE)
-                            .setMinVersion(GROUP_LEVEL)
-                            .setMaxVersion(GROUP_LEVEL));
-            reply.setFinalizedFeaturesEpoch(0)
-                    .finalizedFeatures()
-                    .add(new FinalizedFeatureKey()
-                            .setName(GROUP_FEATURE)
-                            .setMinVersionLevel(GROUP_LEVEL)
-                            .setMaxVersionLevel(GROUP_LEVEL));
-        }
+        reply.supportedFeatures()
+                .add(new SupportedFeatureKey()
+                        .setName(GROUP_FEATURE)
+                        .setMinVersion(GROUP_LEVEL)
+                        .setMaxVersion(GROUP_LEVEL));
+        reply.setFinalizedFeaturesEpoch(0)
+                .finalizedFeatures()
+                .add(new FinalizedFeatureKey()
+                        .setName(GROUP_FEATURE)
+                        .setMinVersionLevel(GROUP_LEVEL)
+                        .setMaxVersionLevel(GROUP_LEVEL));
         for (Served<?> served : byKey.values()) {
-            if (served.api() == Api.CONSUMER_GROUP_HEARTBEAT && !hasConsumerProtocol) {
-                continue;
-            }
             reply.apiKeys()
                     .add(new ApiVersion()
                             .setApiKey(served.api().key())

@@ -5,18 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.broker.Broker;
-import io.tidemark.coordination.Coordination;
-import io.tidemark.coordination.Key;
-import io.tidemark.coordination.ReadMode;
-import io.tidemark.coordination.Txn;
-import io.tidemark.kafka.message.Api;
-import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.security.SecurityConfig;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -39,8 +29,6 @@ import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.errors.UnreleasedInstanceIdException;
 import org.apache.kafka.common.errors.UnsupportedAssignorException;
-import org.apache.kafka.common.message.ApiVersionsRequestData;
-import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
@@ -167,41 +155,6 @@ class ConsumerProtocolTest {
             denied.subscribe(List.of("secret"));
             assertFails(TopicAuthorizationException.class, denied);
         }
-    }
-
-    @Test
-    @Tag("slow")
-    void shouldOfferTheProtocolOnlyWhileNoOlderBrokerIsRegistered(@TempDir Path root) throws IOException {
-        try (KafkaFixture own = KafkaFixture.start(root, 2);
-                KafkaSocket socket = own.connect(1);
-                ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-            assertTrue(isOffered(socket));
-            Coordination store = own.coordination(1);
-            Key key = MetadataKeys.brokerId(2);
-            byte[] current = store.get(key, ReadMode.LINEARIZABLE)
-                    .toCompletableFuture()
-                    .join()
-                    .orElseThrow()
-                    .value();
-            own.stop(2, Broker::close);
-            // The port accepts connections, so that the registration is not evicted as that of a dead process.
-            String older = new String(current, StandardCharsets.UTF_8)
-                    .replaceAll("(?<=schemaVersion.:)\\d+", "4")
-                    .replaceFirst("(?<=port.:)\\d+", "" + silent.getLocalPort());
-            store.commit(Txn.builder()
-                            .create(key, older.getBytes(StandardCharsets.UTF_8))
-                            .build())
-                    .toCompletableFuture()
-                    .join();
-            await("the protocol to be withdrawn", () -> !isOffered(socket));
-        }
-    }
-
-    private static boolean isOffered(KafkaSocket socket) {
-        return socket.call(new ApiVersionsRequestData(), 0, ApiVersionsResponseData.class)
-                        .apiKeys()
-                        .find(Api.CONSUMER_GROUP_HEARTBEAT.key())
-                != null;
     }
 
     private static void assertFails(Class<? extends Exception> type, KafkaConsumer<?, ?> consumer) {

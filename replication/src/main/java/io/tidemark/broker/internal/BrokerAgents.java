@@ -129,7 +129,7 @@ public final class BrokerAgents {
                 dependencies.nanoClock(),
                 dependencies.epochClock(),
                 dependencies.random(),
-                controllerSettings(config.controller(), topicDefaults(config)),
+                controllerSettings(config.controller()),
                 () -> count(dependencies.epochClock(), config),
                 ensemble::members,
                 monitor,
@@ -406,13 +406,12 @@ public final class BrokerAgents {
         return conductor.counters();
     }
 
-    private static ControllerSettings controllerSettings(ControllerConfig config, TopicDefaults defaults) {
+    private static ControllerSettings controllerSettings(ControllerConfig config) {
         return new ControllerSettings(
                 config.autoLeaderRebalance(),
                 config.leaderImbalancePercent(),
                 config.leaderRebalanceInterval().toNanos(),
-                config.leaderElectionWaitTime().toNanos(),
-                defaults.brokerWide());
+                config.leaderElectionWaitTime().toNanos());
     }
 
     public static TopicDefaults topicDefaults(BrokerConfig config) {

@@ -265,8 +265,7 @@ public final class BrokerLink implements ConnectionHandler {
         Map<PartitionId, List<LogEnd>> successors = new HashMap<>();
         for (UpdateStatesReplyDecoder.LogEndsDecoder entry : reply.logEnds()) {
             PartitionId id = new PartitionId(new UUID(entry.topicIdHigh(), entry.topicIdLow()), entry.partition());
-            // Before version 3, the high watermark decodes as a negative number.
-            LogEnd end = new LogEnd(entry.lastEpoch(), entry.endOffset(), Math.max(0, entry.highWatermark()));
+            LogEnd end = new LogEnd(entry.lastEpoch(), entry.endOffset(), entry.highWatermark());
             if (HandoverWire.isSuccessor(end)) {
                 successors.computeIfAbsent(id, none -> new ArrayList<>()).add(end);
             } else {

@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * Carries the request to prepare a handover (R14a) and its reply in UpdateStates. The request is a value of {@code
- * asksLogEnd} that brokers up to release 0.4 ignore. The reply has one entry of {@code logEnds} per successor, whose
+ * asksLogEnd}. The reply has one entry of {@code logEnds} per successor, whose
  * {@code endOffset} is its broker id, or a single entry with -1 if there is none yet.
  */
 public final class HandoverWire {
@@ -30,15 +30,12 @@ public final class HandoverWire {
         return entry.lastEpoch() == SUCCESSOR;
     }
 
-    /** A broker that sends no entry does not know the request, so waiting for it would not help. */
     static Successors decode(PartitionState asked, List<LogEnd> entries) {
-        return entries.isEmpty()
-                ? Successors.all(asked)
-                : new Successors(
-                        asked.partitionEpoch(),
-                        entries.stream()
-                                .map(entry -> (int) entry.offset())
-                                .filter(broker -> broker != NO_BROKER)
-                                .toList());
+        return new Successors(
+                asked.partitionEpoch(),
+                entries.stream()
+                        .map(entry -> (int) entry.offset())
+                        .filter(broker -> broker != NO_BROKER)
+                        .toList());
     }
 }

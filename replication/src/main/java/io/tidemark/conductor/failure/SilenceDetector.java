@@ -25,9 +25,6 @@ public final class SilenceDetector {
     private static final int HEARTBEATS_PER_LIMIT = 5;
     private static final int WITNESSES_MIN = 2;
 
-    /** The first schema version in which a broker replies to heartbeats. */
-    private static final int SINCE_VERSION = 2;
-
     private static final long READ_PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(16);
 
     private final PeerContext context;
@@ -105,17 +102,15 @@ public final class SilenceDetector {
             }
         }
         for (BrokerRegistration peer : peers.values()) {
-            if (peer.schemaVersion() >= SINCE_VERSION) {
-                heartbeats.computeIfAbsent(
-                        PeerContext.processOf(peer),
-                        process -> new Heartbeat(
-                                peer,
-                                context.transport(),
-                                context.handshakes(),
-                                writer,
-                                reader,
-                                new SilenceTimer(limitNs)));
-            }
+            heartbeats.computeIfAbsent(
+                    PeerContext.processOf(peer),
+                    process -> new Heartbeat(
+                            peer,
+                            context.transport(),
+                            context.handshakes(),
+                            writer,
+                            reader,
+                            new SilenceTimer(limitNs)));
         }
     }
 

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * LEAVING, the controller moves the broker's leaderships and each leader removes it from the ISR.
  *
  * <p>From the start, the broker's leaders reject acks LEADER, so that their followers can catch up (R14a). The broker
- * gives them a short time for that before it announces LEAVING. A controller of release 0.4 elects a successor without
- * asking, and followers that are shutting down too stop fetching when they see the announcement.
+ * gives them a short time for that before it announces LEAVING. Followers that are shutting down too stop fetching
+ * when they see the announcement.
  *
  * <p>The handover ends when the broker leads no partition that a running ISR member could lead, no registered member
  * lacks a record that it has acknowledged, and it is in no running leader's ISR. It also ends if the registration is

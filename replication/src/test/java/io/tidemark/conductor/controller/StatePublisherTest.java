@@ -50,7 +50,6 @@ class StatePublisherTest implements BrokerLink.Context {
     private final List<Replica> lost = new ArrayList<>();
     private final List<String> taken = new ArrayList<>();
     private final List<String> ends = new ArrayList<>();
-    private final List<Successors> successors = new ArrayList<>();
     private long nowNs = 77;
 
     private record Sent(long correlationId, long epoch, boolean full, Map<PartitionId, PartitionState> states) {}
@@ -162,25 +161,9 @@ class StatePublisherTest implements BrokerLink.Context {
         assertEquals(List.of(), asked(connection));
     }
 
-    // R14a: a broker of release 0.4 ignores the request, so the controller must not wait for it.
-    @Test
-    void shouldTakeAReplyWithoutEntriesAsNamingEverySuccessor() {
-        FakeConnection connection = connect(2, 1);
-        connection.receive(reply(last(connection), ErrorCode.NONE, 4));
-        PartitionState state = Records.state(new Replica(2, 1), ONE);
-        view.apply(new StoredPartition(Records.TOPIC, Records.P0, state, new StateVersion(1, 1, 1)));
-        publisher.askSuccessors(Records.P0, 2);
-        pass(Duration.ofMillis(1));
-        assertEquals(List.of(), asked(connection));
-
-        connection.receive(reply(last(connection), ErrorCode.NONE, 4));
-
-        assertEquals(List.of(new Successors(state.partitionEpoch(), List.of(1))), successors);
-    }
-
     @Override
     public void successors(PartitionId id, Successors named) {
-        successors.add(named);
+        throw new AssertionError("no successors were requested");
     }
 
     private static List<Integer> asked(FakeConnection connection) {

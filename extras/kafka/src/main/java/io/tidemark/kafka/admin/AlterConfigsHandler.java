@@ -1,9 +1,7 @@
 package io.tidemark.kafka.admin;
 
-import io.tidemark.controller.AlterTopic;
 import io.tidemark.controller.GroupsTopicPolicy;
 import io.tidemark.controller.TopicAlteration;
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicKey;
 import io.tidemark.image.TopicState;
@@ -135,7 +133,7 @@ public final class AlterConfigsHandler {
         admin.requireOnTopic(Right.ADMIN, resource.name());
         TopicState topic = admin.existingTopic(resource.name());
         Map<String, String> settings = settings(topic, resource);
-        Runnable checks = () -> check(topic, settings, admin.runningBrokers());
+        Runnable checks = () -> check(topic, settings);
         if (validateOnly) {
             done.accept(AdminOutcome.ofChecks(checks));
         } else {
@@ -195,24 +193,7 @@ public final class AlterConfigsHandler {
         if (resource.resetsOthers()) {
             changes.resetOthers();
         }
-        Map<String, String> settings = changes.toMap();
-        if (broker.hasOldController()) {
-            adaptToOldController(topic, settings);
-        }
-        return settings;
-    }
-
-    /** Such a controller cannot reset the minimum ISR, or a setting that it does not know. */
-    private void adaptToOldController(TopicState topic, Map<String, String> settings) {
-        int minIsr = configs.defaults().minIsr();
-        if (settings.remove(TopicConfig.MIN_INSYNC_REPLICAS, "") && minIsr != topic.minIsr()) {
-            settings.put(AlterTopic.MIN_ISR, Integer.toString(Math.min(minIsr, topic.replicationFactor())));
-        }
-        for (String name : TopicConfig.NAMES) {
-            if (!TopicConfig.VERSION_1_NAMES.contains(name) && !name.equals(TopicConfig.FLUSH_MESSAGES)) {
-                settings.remove(name, "");
-            }
-        }
+        return changes.toMap();
     }
 
     private static String editedList(TopicState topic, Edit edit) {
@@ -233,7 +214,7 @@ public final class AlterConfigsHandler {
         return String.join(",", items);
     }
 
-    private void check(TopicState topic, Map<String, String> settings, List<BrokerRegistration> running) {
+    private void check(TopicState topic, Map<String, String> settings) {
         if (topic.isInternal() && !GroupsTopicPolicy.ALTERABLE.containsAll(settings.keySet())) {
             throw new Rejection(
                     Errors.INVALID_CONFIG,
@@ -241,9 +222,7 @@ public final class AlterConfigsHandler {
                             + " can be changed");
         }
         try {
-            AlterTopic request = configs.defaults().alteration(topic.name(), settings);
-            TopicAlteration.altered(topic, request);
-            configs.requireEnforced(topic.name(), request.changes(), running);
+            TopicAlteration.altered(topic, configs.defaults().alteration(topic.name(), settings));
         } catch (IllegalArgumentException invalid) {
             throw new Rejection(Errors.INVALID_CONFIG, invalid.getMessage());
         }

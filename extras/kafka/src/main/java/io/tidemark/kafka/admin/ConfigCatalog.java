@@ -4,15 +4,12 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.TopicLogConfig;
 import io.tidemark.controller.KafkaTopicSettings;
-import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicDefaults;
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.GrowthScope;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicKey;
 import io.tidemark.image.TopicState;
-import io.tidemark.kafka.admin.AdminOutcome.Rejection;
 import io.tidemark.log.LogConfig;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
@@ -27,7 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.apache.kafka.common.protocol.Errors;
 
 /** The settings of this broker and of topics, with Kafka's names and values. */
 public final class ConfigCatalog {
@@ -196,14 +192,6 @@ public final class ConfigCatalog {
             case TopicConfig.CLEANUP_POLICY -> value.equals(TopicConfig.NONE) ? "" : value;
             default -> value;
         };
-    }
-
-    /** Throws a {@link Rejection} if a running broker is too old for the settings, as the controller would. */
-    void requireEnforced(String topic, Map<String, String> settings, List<BrokerRegistration> running) {
-        TopicCreation.versionRejection(topic, settings, defaults.brokerWide(), running)
-                .ifPresent(reason -> {
-                    throw new Rejection(Errors.INVALID_CONFIG, reason);
-                });
     }
 
     TopicDefaults defaults() {

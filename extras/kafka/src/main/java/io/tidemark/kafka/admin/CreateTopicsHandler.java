@@ -131,7 +131,6 @@ public final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequest
     private void reportIfRejected(
             AdminExchange admin, CreatableTopic topic, AdminOutcome outcome, Consumer<AdminOutcome> done) {
         if (!REJECTIONS.contains(outcome.error())
-                || broker.hasOldController()
                 || topic.configs().stream().noneMatch(config -> RETENTION_KEYS.contains(config.name()))) {
             done.accept(outcome);
             return;
@@ -209,7 +208,6 @@ public final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequest
         DiskNames.rejection(topic.name(), broker.image(), others).ifPresent(reason -> {
             throw new Rejection(Errors.INVALID_TOPIC_EXCEPTION, reason);
         });
-        configs.requireEnforced(topic.name(), topic.config().toMap(), running);
     }
 
     private CreatableTopicResult describe(@Nullable TopicState topic) {

@@ -130,7 +130,7 @@ public final class MetadataHandler implements ApiHandler<MetadataRequestData> {
 
         private void create(String name) {
             creations++;
-            Map<String, String> settings = broker.hasOldController() ? Map.of() : Map.of(AdminSettings.BY_USE, "");
+            Map<String, String> settings = Map.of(AdminSettings.BY_USE, "");
             AdminCommand command =
                     new AdminCommand(AdminOperation.CREATE_TOPIC.code(), CREATE_TIMEOUT_MS, name, settings, List.of());
             call.session().admin(command, reply -> {

@@ -118,11 +118,4 @@ public final class BrokerView {
     public int controllerId(ClusterImage image) {
         return endpointOf(image, image.controllerBroker()) == null ? config().brokerId() : image.controllerBroker();
     }
-
-    /** Whether the controller's schema version is below 2. */
-    public boolean hasOldController() {
-        ClusterImage image = image();
-        BrokerRegistration controller = image.brokers().get(image.controllerBroker());
-        return controller != null && controller.schemaVersion() < 2;
-    }
 }

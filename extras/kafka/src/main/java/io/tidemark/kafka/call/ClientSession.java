@@ -154,9 +154,7 @@ public final class ClientSession {
                 onReply.accept(reply);
                 return;
             }
-            // A controller of version 0 has no authorizer, and rejects the principal as an unknown setting.
-            AdminCommand sent = controller.schemaVersion() == 0 ? command : command.withPrincipal(principal.name());
-            sent.encode(broker.writer(), 0);
+            command.withPrincipal(principal.name()).encode(broker.writer(), 0);
             sendAsBroker(
                     controller,
                     0,

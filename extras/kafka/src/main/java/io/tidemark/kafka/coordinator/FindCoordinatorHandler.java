@@ -137,15 +137,11 @@ public final class FindCoordinatorHandler implements ApiHandler<FindCoordinatorR
 
         private void complete(Coordinator result, GroupReply reply) {
             if (reply.code() != ErrorCode.NONE) {
-                Errors error = switch (reply.code()) {
-                    case AUTHORIZATION_FAILED ->
-                        isTransactional
-                                ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-                                : Errors.GROUP_AUTHORIZATION_FAILED;
-                    // With this code, both Java and librdkafka fail at once and show the message.
-                    case UNSUPPORTED_VERSION -> Errors.CLUSTER_AUTHORIZATION_FAILED;
-                    default -> Errors.COORDINATOR_NOT_AVAILABLE;
-                };
+                Errors denial = isTransactional
+                        ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
+                        : Errors.GROUP_AUTHORIZATION_FAILED;
+                Errors error =
+                        reply.code() == ErrorCode.AUTHORIZATION_FAILED ? denial : Errors.COORDINATOR_NOT_AVAILABLE;
                 fail(result, error, reply.message());
                 return;
             }

@@ -36,7 +36,6 @@ public final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestDa
     /** The first version for each special timestamp from -1 down. The last two ask about remote storage. */
     private static final List<Integer> SPECIAL_SINCE = List.of(1, 1, 7, 8, 9, 11);
 
-    private static final int MAX_TIMESTAMP_SINCE_SCHEMA = 2;
     private static final long FORWARD_TIMEOUT_MS = 5_000;
     private static final int LEADER_EPOCH_SINCE = 4;
     private static final int OFFSET_NOT_AVAILABLE_SINCE = 5;
@@ -106,9 +105,7 @@ public final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestDa
         BrokerRegistration leader = image.partition(id)
                 .map(known -> image.brokers().get(known.state().leader().broker()))
                 .orElse(null);
-        if (leader == null
-                || leader.schemaVersion() < (wanted.timestamp() == MAX_TIMESTAMP ? MAX_TIMESTAMP_SINCE_SCHEMA : 1)
-                || !FetchState.of(broker, call.session()).requests().allowsFollower()) {
+        if (leader == null || !FetchState.of(broker, call.session()).requests().allowsFollower()) {
             return;
         }
         MessageWriter request = PartitionRequests.encodeOffsets(

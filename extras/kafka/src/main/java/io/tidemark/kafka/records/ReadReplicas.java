@@ -19,7 +19,6 @@ import java.util.concurrent.TimeUnit;
 final class ReadReplicas {
     static final int NONE = -1;
 
-    private static final int SINCE_SCHEMA_VERSION = 2;
     private static final int REDIRECTS_MAX = 4096;
 
     /** A later return means that the client's choice has expired, which takes 5 minutes by default. */
@@ -51,7 +50,6 @@ final class ReadReplicas {
                 .filter(broker -> broker.rack().equals(rack)
                         && broker.isRunning()
                         && broker.kafka() != null
-                        && broker.schemaVersion() >= SINCE_SCHEMA_VERSION
                         && state.isInIsr(broker.broker(), broker.incarnation()))
                 .map(BrokerRegistration::broker)
                 .toList();

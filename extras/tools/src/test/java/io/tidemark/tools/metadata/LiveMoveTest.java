@@ -1,6 +1,5 @@
 package io.tidemark.tools.metadata;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -18,11 +17,9 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
-import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.fixture.ClusterViews;
-import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreKeys;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataStore;
@@ -160,7 +157,7 @@ class LiveMoveTest {
     }
 
     @Test
-    void shouldChangeNothingIfAStoreOrABrokerIsUnsuitable() {
+    void shouldChangeNothingIfAStoreIsUnsuitable() {
         startCluster(1, zk);
         assertFails("not empty", move(zk, zk.replace("127.0.0.1", "localhost")));
         assertFails("ZooKeeper, etcd or PostgreSQL target", move(zk, "local:" + root.resolve("new")));
@@ -171,18 +168,6 @@ class LiveMoveTest {
         assertEquals(
                 2, CommandRun.of("metadata", "move", "--live", "--from", zk).exitCode());
         try (Coordination store = Coordinations.open(zk, CoordinationConfig.defaults())) {
-            byte[] own = Await.value(store.get(MetadataKeys.brokerId(1), ReadMode.LINEARIZABLE))
-                    .orElseThrow()
-                    .valueText()
-                    .replace("\"broker\":1", "\"broker\":7")
-                    .replaceFirst("\"schemaVersion\":\\d+", "\"schemaVersion\":1")
-                    .getBytes(UTF_8);
-            try (var session = Await.value(store.openSession(Duration.ofSeconds(20)))) {
-                Await.value(store.commit(Txn.builder()
-                        .createEphemeral(MetadataKeys.brokerId(7), own, session)
-                        .build()));
-                assertFails("broker 7 runs a release without live moves", move(zk, etcd));
-            }
             Await.value(store.commit(
                     Txn.builder().create(StoreKeys.MOVE, new byte[0]).build()));
         }
