@@ -37,8 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The manual's page {@code docs/reference/log-settings.md} gives the meaning, default and range of each setting.
  *
- * @param explicitSettings the names of the stored settings that were set, in a builder or as constructor arguments.
- *     {@link #equals} ignores it.
+ * @param explicitSettings the names of the stored settings that were set. {@link #equals} ignores it.
  */
 public record LogConfig(
         int segmentBytes,
@@ -142,130 +141,6 @@ public record LogConfig(
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException("invalid log configuration: " + String.join("; ", problems));
         }
-    }
-
-    /** Creates a configuration that sets everything explicitly. */
-    public LogConfig(
-            int segmentBytes,
-            int indexIntervalBytes,
-            int indexBytes,
-            int batchBytesMax,
-            int extentBytes,
-            TimestampType timestampType,
-            Duration timestampDifferenceMax,
-            Duration segmentAge,
-            Duration retentionAge,
-            long retentionBytes,
-            LogDurability durability,
-            long flushRecords,
-            Duration flushInterval,
-            CleanupPolicy cleanupPolicy,
-            Duration tombstoneRetention,
-            double dirtyRatioMin,
-            Duration compactionLagMin,
-            Duration compactionLagMax) {
-        this(
-                segmentBytes,
-                indexIntervalBytes,
-                indexBytes,
-                batchBytesMax,
-                extentBytes,
-                timestampType,
-                timestampDifferenceMax,
-                segmentAge,
-                retentionAge,
-                retentionBytes,
-                durability,
-                flushRecords,
-                flushInterval,
-                cleanupPolicy,
-                tombstoneRetention,
-                dirtyRatioMin,
-                compactionLagMin,
-                compactionLagMax,
-                STORED);
-    }
-
-    /** Creates a configuration that does not set the cleanup policy or the compaction settings. */
-    public LogConfig(
-            int segmentBytes,
-            int indexIntervalBytes,
-            int indexBytes,
-            int batchBytesMax,
-            int extentBytes,
-            TimestampType timestampType,
-            Duration timestampDifferenceMax,
-            Duration segmentAge,
-            Duration retentionAge,
-            long retentionBytes,
-            LogDurability durability,
-            long flushRecords,
-            Duration flushInterval) {
-        this(
-                segmentBytes,
-                indexIntervalBytes,
-                indexBytes,
-                batchBytesMax,
-                extentBytes,
-                timestampType,
-                timestampDifferenceMax,
-                segmentAge,
-                retentionAge,
-                retentionBytes,
-                durability,
-                flushRecords,
-                flushInterval,
-                CleanupPolicy.DELETE,
-                LogSetting.TOMBSTONE_RETENTION.defaultValue(),
-                LogSetting.DIRTY_RATIO_MIN.defaultValue(),
-                Duration.ZERO,
-                FOREVER,
-                Set.of("retentionAge", "retentionBytes"));
-    }
-
-    /** Creates a configuration whose log fails on corruption. */
-    public LogConfig(
-            int segmentBytes,
-            int indexIntervalBytes,
-            int indexBytes,
-            int batchBytesMax,
-            int extentBytes,
-            TimestampType timestampType,
-            Duration timestampDifferenceMax,
-            Duration segmentAge,
-            Duration retentionAge,
-            long retentionBytes,
-            LogDurability durability,
-            long flushRecords,
-            Duration flushInterval,
-            CleanupPolicy cleanupPolicy,
-            Duration tombstoneRetention,
-            double dirtyRatioMin,
-            Duration compactionLagMin,
-            Duration compactionLagMax,
-            Set<String> explicitSettings) {
-        this(
-                segmentBytes,
-                indexIntervalBytes,
-                indexBytes,
-                batchBytesMax,
-                extentBytes,
-                timestampType,
-                timestampDifferenceMax,
-                segmentAge,
-                retentionAge,
-                retentionBytes,
-                durability,
-                flushRecords,
-                flushInterval,
-                cleanupPolicy,
-                tombstoneRetention,
-                dirtyRatioMin,
-                compactionLagMin,
-                compactionLagMax,
-                explicitSettings,
-                OnCorruption.FAIL,
-                RemoteConfig.OFF);
     }
 
     @Override

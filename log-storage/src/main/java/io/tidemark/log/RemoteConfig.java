@@ -53,7 +53,9 @@ public record RemoteConfig(
             LogSetting.LOCAL_RETENTION_BYTES.defaultValue(),
             LogSetting.UPLOAD_INTERVAL.defaultValue(),
             LogSetting.REMOTE_CACHE_BYTES.defaultValue(),
-            LogSetting.REMOTE_TIMEOUT.defaultValue());
+            LogSetting.REMOTE_TIMEOUT.defaultValue(),
+            LogSetting.REMOTE_GRACE_PERIOD.defaultValue(),
+            LogSetting.RESTORE_IF_EMPTY.defaultValue());
 
     /**
      * Checks the settings, and makes a directory absolute.
@@ -72,27 +74,6 @@ public record RemoteConfig(
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException("invalid log configuration: " + String.join("; ", problems));
         }
-    }
-
-    /** Creates settings with the default grace period, and without a restore at open. */
-    public RemoteConfig(
-            String location,
-            @Nullable ObjectStore store,
-            Duration localRetentionAge,
-            long localRetentionBytes,
-            Duration uploadInterval,
-            long remoteCacheBytes,
-            Duration remoteTimeout) {
-        this(
-                location,
-                store,
-                localRetentionAge,
-                localRetentionBytes,
-                uploadInterval,
-                remoteCacheBytes,
-                remoteTimeout,
-                LogSetting.REMOTE_GRACE_PERIOD.defaultValue(),
-                false);
     }
 
     /** Returns whether a location is set. */

@@ -36,17 +36,4 @@ public record RemoteSummary(
         settings = Collections.unmodifiableMap(new TreeMap<>(settings));
         positions = Collections.unmodifiableMap(new TreeMap<>(positions));
     }
-
-    /** Creates a summary without verified bytes or lost offsets. */
-    public RemoteSummary(
-            String location,
-            long startOffset,
-            long endOffset,
-            long sizeBytes,
-            Instant updated,
-            long generation,
-            Map<String, String> settings,
-            Map<String, Long> positions) {
-        this(location, startOffset, endOffset, sizeBytes, updated, generation, settings, positions, 0, 0);
-    }
 }

@@ -27,11 +27,6 @@ public record SalvageReport(
         hiddenTransactions = List.copyOf(hiddenTransactions);
     }
 
-    /** Creates a report without hidden transactions. */
-    public SalvageReport(List<String> problems, List<LostRange> lostRanges, long lostOffsets, List<Path> originals) {
-        this(problems, lostRanges, lostOffsets, originals, List.of());
-    }
-
     /**
      * Intact records of a transaction that may have committed, but whose marker is lost. Tails and consumers with
      * {@code read_committed} skip them, and compaction deletes them. {@code tidemark log dump --records} shows them.

@@ -35,7 +35,7 @@ class FormerWriterTest implements FormerWriter.Timer {
 
     private static RemoteSummary manifest(long updatedMs, long leaseMs) {
         final Map<String, Long> positions = leaseMs == 0 ? Map.of() : Map.of("lease-" + leaseMs, 0L);
-        return new RemoteSummary("backup", 0, 1, 1, Instant.ofEpochMilli(updatedMs), 1, Map.of(), positions);
+        return new RemoteSummary("backup", 0, 1, 1, Instant.ofEpochMilli(updatedMs), 1, Map.of(), positions, 0, 0);
     }
 
     private long waitFor(Supplier<RemoteSummary> manifest) throws InterruptedException {

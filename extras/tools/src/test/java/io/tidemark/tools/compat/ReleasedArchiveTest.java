@@ -78,7 +78,7 @@ class ReleasedArchiveTest {
             // Later releases may store more settings.
             List<String> summary = SampleArchive.describe(archive.describe());
             assertTrue(summary.containsAll(expected(name + "-summary")), summary::toString);
-            assertEquals(new SalvageReport(List.of(), List.of(), 0, List.of()), archive.verify());
+            assertEquals(new SalvageReport(List.of(), List.of(), 0, List.of(), List.of()), archive.verify());
         }
 
         Log.restore(location(name), directory.resolve(name));
