@@ -18,7 +18,6 @@ import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
-import io.tidemark.log.store.MaintenanceReminder;
 import io.tidemark.log.store.StoreSalvage;
 import io.tidemark.log.tail.OpenLogBatches;
 import io.tidemark.log.thread.Headroom;
@@ -112,7 +111,6 @@ public final class Log implements AutoCloseable {
     private volatile @Nullable DurableFutures durableFutures;
 
     private @Nullable LogPositions positions;
-    private @Nullable MaintenanceReminder reminder;
     /** Whether the store exists only for this log. */
     private boolean ownsStore;
 
@@ -169,23 +167,6 @@ public final class Log implements AutoCloseable {
      */
     public static Log openSingleWriter(Path dir, LogConfig config) {
         return StandaloneLogs.open(LogRuntime.shared(), dir, config, LogStoreConfig.defaults(), false);
-    }
-
-    /**
-     * Like {@link #openSingleWriter}, but logs a warning if the settings need maintenance and {@link #maintain()} is
-     * not called in the first seconds.
-     *
-     * @deprecated unlike {@link #open(Path)}, it allows one appending thread and runs no maintenance; use {@link
-     *     #openShared(Path, LogConfig)} or {@link #openSingleWriter}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public static Log open(Path dir, LogConfig config) {
-        final Log log = openSingleWriter(dir, config);
-        if (MaintenanceReminder.needsMaintenance(log.config())) {
-            log.reminder = new MaintenanceReminder(LogRuntime.shared().scheduler(), dir);
-        }
-        return log;
     }
 
     /** Like {@link #open(Path)}, with the given settings: any thread may append, and maintenance is automatic. */
@@ -602,17 +583,6 @@ public final class Log implements AutoCloseable {
         ownership.releaseOwnership();
     }
 
-    /**
-     * The former name of {@link #releaseOwnership}.
-     *
-     * @deprecated use {@link #releaseOwnership}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public void giveUp() {
-        releaseOwnership();
-    }
-
     /** Returns whether maintenance is waiting for {@link #doOwnerWork()} or an append. Thread-safe. */
     public boolean hasOwnerWork() {
         return core.active().hasRequests();
@@ -937,9 +907,6 @@ public final class Log implements AutoCloseable {
      * @return the number of work items completed
      */
     public int maintain() {
-        if (reminder != null) {
-            reminder.onMaintenance();
-        }
         return ownsStore ? store.maintain() : 0;
     }
 
@@ -961,9 +928,6 @@ public final class Log implements AutoCloseable {
             return;
         }
         Headroom.requireStack();
-        if (reminder != null) {
-            reminder.close();
-        }
         if (!ownsStore) {
             closeLog();
             return;

@@ -208,15 +208,4 @@ public final class LogProducers {
             files.schedule(builder.build(offset, batch.leaderEpoch(), batch.storedChecksum()));
         });
     }
-
-    /**
-     * The former name of {@link #scheduleSnapshot}.
-     *
-     * @deprecated use {@link #scheduleSnapshot}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public void leave(long offset, Consumer<ProducerHandler> table) {
-        scheduleSnapshot(offset, table);
-    }
 }

@@ -552,18 +552,6 @@ public final class LogStore implements AutoCloseable {
         listeners.onCorruption((log, corruption) -> listener.test(handleOf(log), corruption));
     }
 
-    /**
-     * The former name of {@link #onCorruption}.
-     *
-     * @param listener returns true to fail the log
-     * @deprecated use {@link #onCorruption}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public void onDamage(BiPredicate<Log, CorruptLogException> listener) {
-        onCorruption(listener);
-    }
-
     /** Returns whether appends that need more disk space are being rejected because free space is low. */
     public boolean isLowOnSpace() {
         return reserve.isLow();
@@ -719,17 +707,6 @@ public final class LogStore implements AutoCloseable {
      */
     public boolean quarantine(TopicPartition tp, UUID topicId, boolean isReplaced) {
         return remove(tp, topicId, isReplaced ? LogRemoval.REPLACED : LogRemoval.STRAY);
-    }
-
-    /**
-     * The former name of {@link #quarantine}.
-     *
-     * @deprecated use {@link #quarantine}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public boolean setAside(TopicPartition tp, UUID topicId, boolean isReplaced) {
-        return quarantine(tp, topicId, isReplaced);
     }
 
     private boolean remove(TopicPartition tp, UUID topicId, String suffix) {

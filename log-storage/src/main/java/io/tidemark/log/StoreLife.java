@@ -190,17 +190,6 @@ public final class StoreLife {
         return storeMetadata.corruptLogs();
     }
 
-    /**
-     * The former name of {@link #recordLoss()}.
-     *
-     * @deprecated use {@link #recordLoss()}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
-    public void noteLoss() {
-        recordLoss();
-    }
-
     /** {@return the features that a release must know to open the directory} Never blocks. */
     public Set<LogFeature> features() {
         return storeMetadata.features();

@@ -21,9 +21,7 @@ class JvmFlagsTest {
     static final class Opener {
         private Opener() {}
 
-        @SuppressWarnings("deprecation")
         public static void main(String[] arguments) {
-            JvmFlags.require();
             try (LogStore store = LogStore.open(Path.of(arguments[0]), LogStoreConfig.defaults())) {
                 System.out.println("opened " + store.existing());
             } catch (final IllegalStateException | StorageException e) {
@@ -44,7 +42,6 @@ class JvmFlagsTest {
         return text;
     }
 
-    // Programs for earlier releases call JvmFlags first.
     @Test
     void shouldOpenAStoreWithoutTheFlag() throws IOException, InterruptedException {
         final String text = run();

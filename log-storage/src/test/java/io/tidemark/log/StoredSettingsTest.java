@@ -204,19 +204,6 @@ class StoredSettingsTest {
         assertFalse(disk.exists(DATA.resolve("other-0").resolve(LogFile.SETTINGS.text())));
     }
 
-    @Test
-    @SuppressWarnings("deprecation")
-    void shouldWarnOnlyIfNeededMaintenanceNeverRuns(@TempDir Path directory) {
-        final LogConfig flushing = LogConfig.builder().flushRecords(1).build();
-        Log.open(directory, LogConfig.defaults()).close();
-        try (Log log = Log.open(directory, flushing)) {
-            log.maintain();
-        }
-        assertEquals(0, warnings.count(directory.toString()));
-        Log.open(directory, flushing).close();
-        assertEquals(1, warnings.count(directory.toString(), "maintain() has not been called"));
-    }
-
     private void deleteAsIfNeverStored() throws IOException {
         disk.delete(FILE);
         disk.delete(FILE.resolveSibling("tidemark.bounds"));

@@ -10,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.util.function.BooleanSupplier;
 import org.agrona.MutableDirectBuffer;
-import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * A thread-safe, reference-counted file mapping. The count starts at one, and the last {@link #release()} unmaps
@@ -47,14 +46,6 @@ public final class MappedFile {
         return new MappedFile(ByteBuffer.allocate(0), buffer, release, () -> true);
     }
 
-    /**
-     * Like {@link #standingFor(MutableDirectBuffer, Runnable)}. With Agrona 2, creating the argument needs the JVM flag
-     * {@code --add-exports java.base/jdk.internal.misc=ALL-UNNAMED}.
-     */
-    public static MappedFile standingFor(UnsafeBuffer buffer, Runnable release) {
-        return standingFor((MutableDirectBuffer) buffer, release);
-    }
-
     private MappedFile(ByteBuffer bytes, MutableDirectBuffer buffer, Runnable unmap, BooleanSupplier isEvicted) {
         this.isEvicted = isEvicted;
         this.bytes = bytes;
@@ -69,21 +60,6 @@ public final class MappedFile {
      */
     public MutableDirectBuffer contents() {
         return buffer;
-    }
-
-    /**
-     * Returns {@link #contents()} as Agrona's class. With Agrona 2, this needs the JVM flag {@code --add-exports
-     * java.base/jdk.internal.misc=ALL-UNNAMED}.
-     *
-     * @throws UnsupportedOperationException without the flag
-     * @deprecated use {@link #contents()}, which needs no flag
-     */
-    @Deprecated
-    public UnsafeBuffer buffer() {
-        if (buffer instanceof UnsafeBuffer unsafe) {
-            return unsafe;
-        }
-        throw new UnsupportedOperationException(Buffers.needsFlag("MappedFile.buffer()", "call contents()"));
     }
 
     /**

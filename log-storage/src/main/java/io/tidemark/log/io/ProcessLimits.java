@@ -9,10 +9,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Reads this process's limits on descriptors, mappings and sizes from Linux's proc file system. */
+/** Reads this process's limits on descriptors and mappings from Linux's proc file system. */
 final class ProcessLimits {
     private static final Pattern OPEN_FILES = Pattern.compile("Max open files +([0-9]{1,18}) ");
-    private static final Pattern SIZE_LIMIT = Pattern.compile("Max (?:file size|address space) +[0-9]");
     private static final int FREE_FILES_MIN = 2048;
 
     private final Path proc;
@@ -43,17 +42,6 @@ final class ProcessLimits {
         } catch (final IOException | UncheckedIOException | NumberFormatException e) {
             // This is not Linux, or no descriptor is left.
             return Integer.MIN_VALUE;
-        }
-    }
-
-    /** Whether the size of a file or of the address space is known to be limited. */
-    boolean limitsSizes() {
-        try {
-            return SIZE_LIMIT
-                    .matcher(Files.readString(proc.resolve("self/limits")))
-                    .find();
-        } catch (final IOException e) {
-            return false;
         }
     }
 

@@ -41,8 +41,6 @@ public final class SystemFileSystem implements FileSystem {
     private static final Set<String> STABLE_INODES = Set.of("overlay", "nfs", "nfs4", "ceph");
 
     private static final ProcessLimits LIMITS = new ProcessLimits(Path.of("/proc"));
-    private static final boolean LIMITS_SIZES =
-            LIMITS.limitsSizes() || "32".equals(System.getProperty("sun.arch.data.model"));
     private static final boolean IS_LINUX = "Linux".equals(System.getProperty("os.name"));
     private static final String BIRTH = "unix:dev,creationTime,lastModifiedTime";
     private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
@@ -76,17 +74,6 @@ public final class SystemFileSystem implements FileSystem {
      */
     public static long openFilesMax() {
         return LIMITS.openFilesMax();
-    }
-
-    /**
-     * Returns whether this process started with a limit on the size of a file or on its address space.
-     *
-     * @return true if there is such a limit
-     * @deprecated logs no longer depend on it, because their mappings always grow with their records
-     */
-    @Deprecated
-    public static boolean limitsSizes() {
-        return LIMITS_SIZES;
     }
 
     @Override

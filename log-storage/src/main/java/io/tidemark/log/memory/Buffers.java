@@ -43,7 +43,7 @@ public final class Buffers {
     }
 
     /** Returns the message for something that only Agrona's buffers can do. */
-    public static String needsFlag(String what, String alternative) {
+    static String needsFlag(String what, String alternative) {
         final Module agrona = DirectBuffer.class.getModule();
         return what + " needs Agrona's UnsafeBuffer, which this JVM did not allow when Tidemark started; " + alternative
                 + ", or start the JVM with --add-exports java.base/" + INTERNAL_PACKAGE + "="

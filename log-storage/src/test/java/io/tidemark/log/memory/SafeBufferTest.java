@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,7 +24,6 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Where the buffer without Unsafe differs from Agrona's. {@link SafeBufferPropertyTest} covers the rest. */
-@SuppressWarnings("deprecation")
 class SafeBufferTest {
     private static final byte[] VALUE = "two pears".getBytes(UTF_8);
 
@@ -34,7 +32,6 @@ class SafeBufferTest {
 
     @Test
     void shouldNameTheFlagAndAnAlternativeForWhatNeedsAnAddress() {
-        assertAdvice("call contents()", file::buffer);
         assertAdvice("copy its bytes with getBytes", file.contents()::addressOffset);
         assertAdvice("wrap a byte array or a ByteBuffer", () -> file.contents().wrap(4096, 1));
 
@@ -62,9 +59,6 @@ class SafeBufferTest {
         view.wrap(file.contents().addressOffset(), VALUE.length);
 
         assertEquals(new UnsafeBuffer(VALUE), view);
-        assertSame(file.contents(), file.buffer());
-        assertSame(
-                file.buffer(), MappedFile.standingFor(file.buffer(), () -> {}).buffer());
     }
 
     // An agent can export the package after Tidemark has chosen its buffers.
@@ -74,7 +68,7 @@ class SafeBufferTest {
         final SafeBuffer safe = new SafeBuffer();
         safe.wrap(memory);
         final UnsafeBuffer unsafe = new UnsafeBuffer(new byte[VALUE.length]);
-        final UnsafeBuffer bare = new UnsafeBuffer(file.buffer().addressOffset(), VALUE.length);
+        final UnsafeBuffer bare = new UnsafeBuffer(file.contents().addressOffset(), VALUE.length);
 
         assertThrows(UnsupportedOperationException.class, () -> unsafe.wrap(safe, 0, 0));
         assertThrows(UnsupportedOperationException.class, () -> unsafe.putBytes(0, safe, 0, 0));
