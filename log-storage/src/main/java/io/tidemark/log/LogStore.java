@@ -766,18 +766,8 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Durably checkpoints high watermarks, keeping the entries of other existing logs.
-     *
-     * @param hws offsets by partition
-     * @throws StorageException if they may not be durable
-     */
-    public void checkpointHighWatermarks(Map<TopicPartition, Long> hws) {
-        checkpointHighWatermarks(() -> hws);
-    }
-
-    /**
-     * Checkpoints high watermarks that are read under the checkpoint lock. If the caller lowers a high watermark before
-     * truncating, a concurrent checkpoint cannot restore the old value.
+     * Durably checkpoints high watermarks, keeping the entries of other existing logs. They are read under the
+     * checkpoint lock, so if the caller lowers one before truncating, a concurrent checkpoint cannot restore it.
      *
      * @param hws gives offsets by partition; called once, must not call this store
      * @throws StorageException if they may not be durable

@@ -1,7 +1,6 @@
 package io.tidemark.log;
 
 /** A callback that receives the batch metadata of idempotent producers. */
-@FunctionalInterface
 public interface ProducerHandler {
     /**
      * Called for each batch, in log order for each producer.
@@ -16,8 +15,8 @@ public interface ProducerHandler {
     void onBatch(long producerId, short epoch, int baseSequence, long baseOffset, long nextOffset, long timestamp);
 
     /** Called for a batch with records of a transaction, which is open until the producer's next marker. */
-    default void onTransactionalBatch(long producerId, short epoch, long baseOffset, long timestamp) {}
+    void onTransactionalBatch(long producerId, short epoch, long baseOffset, long timestamp);
 
     /** Called for a {@link TransactionMarker}, with its number. */
-    default void onMarker(long producerId, short epoch, int number) {}
+    void onMarker(long producerId, short epoch, int number);
 }

@@ -266,16 +266,6 @@ public final class StoreLife {
     }
 
     /**
-     * Saves a checkpoint durably, unless it is already saved.
-     *
-     * @param checkpoint confirmed by the coordination store
-     * @throws StorageException if it may not be durable
-     */
-    public synchronized void saveMetadataCheckpoint(MetadataCheckpoint checkpoint) {
-        saveMetadataCheckpoint(checkpoint, saved.brokers());
-    }
-
-    /**
      * Saves a checkpoint and the known brokers durably, unless both are already saved.
      *
      * @param checkpoint confirmed by the coordination store

@@ -286,7 +286,8 @@ class BackupTest {
         }
         try (Log copy = restored(backup)) {
             final List<Long> producers = new ArrayList<>();
-            assertEquals(3, copy.producers().replay((id, epoch, sequence, base, next, time) -> producers.add(id)));
+            assertEquals(3, copy.producers().replay((ProducerBatches)
+                    (id, epoch, sequence, base, next, time) -> producers.add(id)));
             assertEquals(List.of(7L), producers);
         }
     }

@@ -216,8 +216,8 @@ class CompactionTest {
         assertEquals(List.of(0, 4, 5, 6, 7, 8), sequences);
         assertEquals(List.of("a=10"), table.records());
         assertEquals(10, log.offsetForTimestamp(0));
-        assertEquals(
-                11, reopen().producers().replay((id, epoch, sequence, base, next, time) -> assertEquals(8, sequence)));
+        assertEquals(11, reopen().producers().replay((ProducerBatches)
+                (id, epoch, sequence, base, next, time) -> assertEquals(8, sequence)));
     }
 
     @Test

@@ -287,7 +287,7 @@ final class CrashScript {
 
     void checkpointHighWatermark(long offset) {
         highWatermarks[1] = offset;
-        store().checkpointHighWatermarks(Map.of(PARTITION, offset));
+        store().checkpointHighWatermarks(() -> Map.of(PARTITION, offset));
         highWatermarks[0] = offset;
     }
 

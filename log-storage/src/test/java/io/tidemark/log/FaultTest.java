@@ -215,7 +215,7 @@ class FaultTest {
             }
             log.flush();
             store.maintain();
-            store.checkpointHighWatermarks(Map.of(CrashScript.PARTITION, 30L));
+            store.checkpointHighWatermarks(() -> Map.of(CrashScript.PARTITION, 30L));
             TestBatches.append(log, 0, "value-30");
             fileSystem.fillDisk();
             log.startEpoch(1);
@@ -230,7 +230,7 @@ class FaultTest {
             final List<Executable> rejected = List.of(
                     () -> log.deleteRecordsBefore(2),
                     () -> log.truncateTo(25),
-                    () -> store.checkpointHighWatermarks(Map.of(CrashScript.PARTITION, 31L)),
+                    () -> store.checkpointHighWatermarks(() -> Map.of(CrashScript.PARTITION, 31L)),
                     () -> store.life().recordControllerEpoch(5));
             for (final Executable each : rejected) {
                 assertThrows(DiskFullException.class, each);

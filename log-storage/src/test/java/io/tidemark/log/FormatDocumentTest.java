@@ -82,7 +82,7 @@ class FormatDocumentTest {
             end = log.logEndOffset();
             producers.leave(log, end);
             log.deleteRecordsBefore(3);
-            store.checkpointHighWatermarks(Map.of(ORDERS, 17L));
+            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 17L));
             expected = linesOf(log);
         }
     }

@@ -295,7 +295,8 @@ class FuzzTest {
                 log.endOffsetForEpoch(epoch);
             }
             log.offsetForTimestamp(1_700_000_020_000L);
-            log.producers().replay((producerId, epoch, baseSequence, baseOffset, nextOffset, timestamp) -> {});
+            log.producers().replay((ProducerBatches)
+                    (producerId, epoch, baseSequence, baseOffset, nextOffset, timestamp) -> {});
             return KafkaLogs.lines(log);
         } catch (final StorageException e) {
             final String message = String.valueOf(e.getMessage());

@@ -158,7 +158,7 @@ class GoldenDirectoryTest {
                 store.maintain();
             }
             log.deleteRecordsBefore(7);
-            store.checkpointHighWatermarks(Map.of(ORDERS, log.logEndOffset() - 2));
+            store.checkpointHighWatermarks(() -> Map.of(ORDERS, log.logEndOffset() - 2));
             producers.leave(log, log.logEndOffset());
         }
     }

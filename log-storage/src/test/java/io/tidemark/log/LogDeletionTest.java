@@ -76,7 +76,7 @@ class LogDeletionTest {
             final Log old = store.openLog(ORDERS, OLD, SMALL);
             fill(old, 30);
             store.maintain();
-            store.checkpointHighWatermarks(Map.of(ORDERS, 20L));
+            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 20L));
             final LogSlice slice = new LogSlice();
             assertTrue(old.read(0, 100, Long.MAX_VALUE, slice));
             final long before = slice.buffer().getLong(slice.index());
@@ -318,7 +318,7 @@ class LogDeletionTest {
         fill(store.openLog(ORDERS, OLD, SMALL), 30);
         store.maintain();
         store.maintain();
-        store.checkpointHighWatermarks(Map.of(ORDERS, 30L));
+        store.checkpointHighWatermarks(() -> Map.of(ORDERS, 30L));
         assertTrue(Files.readString(disk.resolve("recovery-point-offset-checkpoint"))
                 .contains("orders 0 "));
         assertTrue(store.delete(ORDERS, OLD));

@@ -185,11 +185,11 @@ class LogStoreTest {
         try (LogStore store = open()) {
             store.openLog(ORDERS, TOPIC, LogConfig.defaults());
             store.openLog(other, TOPIC, LogConfig.defaults());
-            store.checkpointHighWatermarks(Map.of(ORDERS, 17L, other, 4L));
+            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 17L, other, 4L));
         }
         try (LogStore store = open()) {
             store.openLog(other, TOPIC, LogConfig.defaults());
-            store.checkpointHighWatermarks(Map.of(other, 5L));
+            store.checkpointHighWatermarks(() -> Map.of(other, 5L));
         }
         try (LogStore store = open()) {
             assertEquals(17, store.checkpointedHighWatermark(ORDERS));
@@ -206,10 +206,10 @@ class LogStoreTest {
             for (int i = 0; i < 5; i++) {
                 append(log, 0, "r");
             }
-            store.checkpointHighWatermarks(Map.of(ORDERS, 4L));
+            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 4L));
             log.truncateTo(3);
             assertEquals(3, store.checkpointedHighWatermark(ORDERS));
-            store.checkpointHighWatermarks(Map.of(ORDERS, 9L));
+            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 9L));
         }
         try (LogStore store = open()) {
             assertEquals(9, store.checkpointedHighWatermark(ORDERS));
@@ -339,13 +339,13 @@ class LogStoreTest {
             for (int i = 0; i < 10; i++) {
                 log.append(new byte[10]);
             }
-            store.checkpointHighWatermarks(Map.of(ORDERS, 2L));
+            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 2L));
             // On Windows, the second fsync is that of the directory.
             disk.failNth(
                     disk.isWindows() ? Call.FORCE : Call.SYNC_DIRECTORY,
                     disk.isWindows() ? 2 : 1,
                     new IOException("injected"));
-            assertThrows(StorageException.class, () -> store.checkpointHighWatermarks(Map.of(ORDERS, 9L)));
+            assertThrows(StorageException.class, () -> store.checkpointHighWatermarks(() -> Map.of(ORDERS, 9L)));
             log.truncateTo(5);
         }
         try (LogStore store = open()) {

@@ -103,7 +103,7 @@ class LostRecordsTest {
             table.log.producers().scheduleSnapshot(5, producers -> {});
             table.store.close();
             final Log log = table.open(new SystemFileSystem(), root);
-            assertEquals(5, log.producers().replay((id, epoch, sequence, base, next, time) -> {}));
+            assertEquals(5, log.producers().replay((ProducerBatches) (id, epoch, sequence, base, next, time) -> {}));
             assertEquals(5, log.endOffsetForEpoch(0).endOffset());
             assertEquals(Log.NO_OFFSET, log.offsetForTimestamp(0));
             assertEquals(Log.NO_OFFSET, log.offsetOfMaxTimestamp(5));

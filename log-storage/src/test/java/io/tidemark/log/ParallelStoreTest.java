@@ -87,7 +87,7 @@ class ParallelStoreTest {
     @Test
     void shouldLowerOnlyTheHighWatermarksAboveTheRecoveredEnds() {
         final LogStore store = filled(disk);
-        store.checkpointHighWatermarks(LOGS.stream().collect(Collectors.toMap(log -> log, log -> 6L)));
+        store.checkpointHighWatermarks(() -> LOGS.stream().collect(Collectors.toMap(log -> log, log -> 6L)));
         store.abandon();
 
         final LogStore recovered = CrashScript.open(directory, disk);

@@ -69,7 +69,7 @@ class ProducerSnapshotTest {
         readFrom = log.producers().replay(learnInto(table));
     }
 
-    private static ProducerHandler learnInto(Map<Long, List<String>> table) {
+    private static ProducerBatches learnInto(Map<Long, List<String>> table) {
         return (producerId, epoch, baseSequence, baseOffset, nextOffset, timestamp) -> {
             final List<String> batches = table.computeIfAbsent(producerId, key -> new ArrayList<>());
             batches.add("epoch=" + epoch + " sequence=" + baseSequence + " offsets=" + baseOffset + ".." + nextOffset

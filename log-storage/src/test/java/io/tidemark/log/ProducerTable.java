@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import org.agrona.MutableDirectBuffer;
 
 /** Holds the last five batches of each idempotent producer, like a broker. */
-final class ProducerTable implements ProducerHandler {
+final class ProducerTable implements ProducerBatches {
     private static final int BATCHES_MAX = 5;
 
     private record Batch(

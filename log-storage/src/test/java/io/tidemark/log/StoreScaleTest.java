@@ -98,11 +98,11 @@ class StoreScaleTest {
     void shouldWriteHighWatermarksOnlyIfTheyChanged() {
         try (LogStore store = open()) {
             store.openLog(name(0), TOPIC, CONFIG).append(new byte[1]);
-            store.checkpointHighWatermarks(Map.of(name(0), 0L));
+            store.checkpointHighWatermarks(() -> Map.of(name(0), 0L));
             final long before = fileSystem.calls(Call.FORCE);
-            store.checkpointHighWatermarks(Map.of(name(0), 0L));
+            store.checkpointHighWatermarks(() -> Map.of(name(0), 0L));
             assertEquals(before, fileSystem.calls(Call.FORCE));
-            store.checkpointHighWatermarks(Map.of(name(0), 1L));
+            store.checkpointHighWatermarks(() -> Map.of(name(0), 1L));
             assertEquals(before + 1, fileSystem.calls(Call.FORCE));
         }
     }

@@ -64,10 +64,10 @@ class PowerFailureVerifyTest {
             store.life().beginIncarnation(store.life().previousIncarnation() + 2);
             Log log = store.openReplica(orders, new UUID(1, 1), CONFIG, () -> 0);
             append(log, 7);
-            store.checkpointHighWatermarks(Map.of(orders, log.logEndOffset()));
+            store.checkpointHighWatermarks(() -> Map.of(orders, log.logEndOffset()));
             log.flush();
             append(log, 12);
-            store.checkpointHighWatermarks(Map.of(orders, log.logEndOffset()));
+            store.checkpointHighWatermarks(() -> Map.of(orders, log.logEndOffset()));
             store.maintain();
         });
     }

@@ -72,7 +72,7 @@ class LogVerifyCommandTest {
             }
             append(store.openLog(MORE_ORDERS, new UUID(1, 1), SMALL), 4, 0);
             store.openLog(USERS, new UUID(2, 2), SMALL);
-            store.checkpointHighWatermarks(Map.of(ORDERS, 100L, MORE_ORDERS, 1L, USERS, 0L));
+            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 100L, MORE_ORDERS, 1L, USERS, 0L));
         }
     }
 
@@ -233,7 +233,7 @@ class LogVerifyCommandTest {
             log.startEpoch(7);
             append(log, 8, 2);
             store.openLog(USERS, new UUID(2, 2), SMALL).truncateFullyAndStartAt(777);
-            store.checkpointHighWatermarks(Map.of(ORDERS, 41L));
+            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 41L));
         }
         assertSilent(data);
     }

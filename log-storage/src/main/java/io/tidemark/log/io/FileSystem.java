@@ -86,21 +86,17 @@ public interface FileSystem {
      *
      * @param file an existing file
      * @param link its second name, which must be unused
-     * @throws IOException if it cannot be created, which is the default
+     * @throws IOException if it cannot be created
      */
-    default void link(Path file, Path link) throws IOException {
-        throw new IOException("hard links are not supported: file=" + file);
-    }
+    void link(Path file, Path link) throws IOException;
 
     /**
      * Returns how many names a file has.
      *
      * @param path the path of the file
-     * @return 0 if unknown, which is the default
+     * @return 0 if unknown
      */
-    default int linkCount(Path path) {
-        return 0;
-    }
+    int linkCount(Path path);
 
     /**
      * Deletes a file or empty directory, and returns whether it existed.
@@ -204,26 +200,14 @@ public interface FileSystem {
     }
 
     /**
-     * Returns a number that changes with a file's owner, group or mode. Logs do not depend on it.
-     *
-     * @param path the path of the file or directory
-     * @return 0 if unknown, which is the default
-     */
-    default long accessHash(Path path) {
-        return 0;
-    }
-
-    /**
-     * Identifies the file or directory that a path leads to, so that a store notices when it is replaced. The default
-     * tells only whether it exists.
+     * Identifies the file or directory that a path leads to, so that a store notices when it is replaced.
      *
      * @param path the path of the file or directory
      * @return a value that is equal for the same file, at least while it is open; null if there is none
      * @throws IOException if it cannot be determined
      */
-    default @Nullable Object fileKey(Path path) throws IOException {
-        return exists(path) ? Boolean.TRUE : null;
-    }
+    @Nullable
+    Object fileKey(Path path) throws IOException;
 
     /**
      * Tests whether a {@linkplain #fileKey key} also stays the same while the file is not open.

@@ -124,11 +124,6 @@ public abstract class ForwardingFileSystem implements FileSystem {
     }
 
     @Override
-    public long accessHash(Path path) {
-        return delegate.accessHash(translate(path));
-    }
-
-    @Override
     public long bornMs(Path path) {
         return delegate.bornMs(translate(path));
     }

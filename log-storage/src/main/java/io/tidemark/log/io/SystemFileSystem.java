@@ -242,13 +242,6 @@ public final class SystemFileSystem implements FileSystem {
     }
 
     @Override
-    public long accessHash(Path path) {
-        final Map<String, Object> access = attributes(path, "unix:uid,gid,mode");
-        final String text = access.get("uid") + ":" + access.get("gid") + ":" + access.get("mode");
-        return access.isEmpty() ? 0 : Integer.toUnsignedLong(text.hashCode());
-    }
-
-    @Override
     public long inode(Path path) {
         return (Long) attributes(path, "unix:ino").getOrDefault("ino", 0L);
     }
@@ -266,7 +259,7 @@ public final class SystemFileSystem implements FileSystem {
     public @Nullable Object fileKey(Path path) throws IOException {
         if (isWindows()) {
             // The JDK has no keys there.
-            return FileSystem.super.fileKey(path);
+            return exists(path) ? Boolean.TRUE : null;
         }
         try {
             return Objects.requireNonNullElse(

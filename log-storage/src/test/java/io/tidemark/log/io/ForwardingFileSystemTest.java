@@ -32,7 +32,6 @@ class ForwardingFileSystemTest {
             "inode",
             "linkCount",
             "bornMs",
-            "accessHash",
             "hasStableFileKeys",
             "hasStableInodes",
             "usableBytes",
