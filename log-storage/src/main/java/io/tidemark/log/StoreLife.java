@@ -42,14 +42,14 @@ public final class StoreLife {
     }
 
     /**
-     * Lets an earlier release open a data directory that is not in use. Releases up to 0.4 otherwise reject a directory
-     * that has any {@link LogFeature}. Changes no log. The next open with this release restores the protection, and
-     * until then no release before the given one may be started on the directory.
+     * Checks that release 0.9 can open a data directory that is not in use. Changes nothing, because 0.9 knows every
+     * {@link LogFeature}. To go back further, start and stop 0.9 on the directory, and then call its method.
      *
      * @param dir the data directory
-     * @param release one of {@code 0.1} to {@code 0.8}, also in the forms {@code 0.4.0} and {@code v0.4.0}
+     * @param release {@code 0.9}, also in the forms {@code 0.9.0} and {@code v0.9.0}
      * @return the features of the directory
-     * @throws UnsupportedFormatException if that release does not know one of them; nothing is changed
+     * @throws IllegalArgumentException for any other release
+     * @throws UnsupportedFormatException if a later release has added a feature to the directory
      * @throws StorageException if the directory is in use, missing or corrupt
      */
     public static Set<LogFeature> prepareDowngrade(Path dir, String release) {

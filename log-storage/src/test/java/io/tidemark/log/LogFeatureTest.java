@@ -148,7 +148,7 @@ class LogFeatureTest {
             log.producers().replay(new Table());
         }
         assertListed(data, "");
-        assertEquals(Set.of(), StoreLife.prepareDowngrade(data, "0.1"));
+        assertEquals(Set.of(), StoreLife.prepareDowngrade(data, "0.9"));
     }
 
     @ParameterizedTest
@@ -216,34 +216,38 @@ class LogFeatureTest {
                 () -> Log.openReadOnly(data).tail(0).close(),
                 () -> Log.salvage(data),
                 () -> Log.backup(data, root.resolve("backup")),
-                () -> StoreLife.prepareDowngrade(data, "0.4"))) {
+                () -> StoreLife.prepareDowngrade(data, "0.9"))) {
             assertFails(UnsupportedFormatException.class, "feature=encryption; nothing was changed", use::run);
             assertEquals(before, contents());
         }
     }
 
     @Test
-    void shouldAdmitOnlyAReleaseThatKnowsTheFeaturesUntilTheNextOpen() throws IOException {
+    void shouldAdmitOnlyThePreviousReleaseAndChangeNothing() throws IOException {
         writeTransaction();
         final Map<Path, String> before = contents();
-        assertFails(
-                UnsupportedFormatException.class,
-                "feature=transactions, release=0.3; nothing was changed, use release 0.4",
-                () -> StoreLife.prepareDowngrade(data, "0.3"));
-        assertThrows(IllegalArgumentException.class, () -> StoreLife.prepareDowngrade(data, "4"));
-        assertThrows(IllegalArgumentException.class, () -> StoreLife.prepareDowngrade(data, "0.1.0-SNAPSHOT"));
-        assertThrows(UnsupportedFormatException.class, () -> StoreLife.prepareDowngrade(data, "v0.3.1"));
-        assertEquals(Set.of(TRANSACTIONS), StoreLife.prepareDowngrade(data, "0.5"));
-        assertFails(StorageException.class, "not a data directory", () -> StoreLife.prepareDowngrade(root, "0.4"));
+        for (final String release : List.of("0.8", "v0.4.0", "9", "0.90", "0.9.0-SNAPSHOT")) {
+            assertFails(
+                    IllegalArgumentException.class,
+                    "release=" + release + "; for an earlier one, first start and stop 0.9",
+                    () -> StoreLife.prepareDowngrade(data, release));
+        }
+        for (final String release : List.of("0.9", "0.9.0", "v0.9.1")) {
+            assertEquals(Set.of(TRANSACTIONS), StoreLife.prepareDowngrade(data, release));
+        }
+        assertFails(StorageException.class, "not a data directory", () -> StoreLife.prepareDowngrade(root, "0.9"));
         assertEquals(before, contents());
 
-        assertEquals(Set.of(TRANSACTIONS), StoreLife.prepareDowngrade(data, "0.4.0"));
-        assertTrue(SmallFile.readSealed(disk, LogFile.STORE_STATE.in(data)).startsWith("version=1\n"));
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             assertTrue(store.wasCleanlyStopped());
-            assertEquals(1, openLog(store).logEndOffset());
-            assertFails(StorageException.class, "in use", () -> StoreLife.prepareDowngrade(data, "0.4"));
-            assertListed(data, "transactions");
+            assertFails(StorageException.class, "in use", () -> StoreLife.prepareDowngrade(data, "0.9"));
+        }
+    }
+
+    @Test
+    void shouldHaveNoFeatureThatADowngradeMustReject() {
+        for (final LogFeature feature : LogFeature.values()) {
+            assertTrue(feature.since().matches("0\\.[1-9]"), "prepareDowngrade must now reject " + feature);
         }
     }
 
@@ -257,11 +261,11 @@ class LogFeatureTest {
         }
         assertListed(data, "archive");
         assertListed(root.resolve("backup"), "archive");
-        assertFails(UnsupportedFormatException.class, "remote detach", () -> StoreLife.prepareDowngrade(data, "0.3"));
+        assertEquals(Set.of(LogFeature.ARCHIVE), StoreLife.prepareDowngrade(data, "0.9"));
 
         ArchiveAdmin.of(data).remote(objects).detach();
         assertListed(data, "");
-        assertEquals(Set.of(), StoreLife.prepareDowngrade(data, "0.3"));
+        assertEquals(Set.of(), StoreLife.prepareDowngrade(data, "0.9"));
         try (Log log = Log.open(data)) {
             Archives.assertRecords(log, 0, 10);
         }

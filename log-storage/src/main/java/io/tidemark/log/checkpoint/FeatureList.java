@@ -15,7 +15,8 @@ import java.util.stream.Collectors;
 
 /**
  * The first lines of {@code tidemark.properties}: the version and the features. Releases up to 0.4 skip lines that they
- * do not know, so a list of features comes with version 2, which they reject.
+ * do not know, so a list of features comes with version 2, which they reject. A downgrade to 0.4 left the list under
+ * version 1.
  */
 final class FeatureList {
     private static final Pattern HEAD = Pattern.compile("version=[12]\nfeatures=(.+)\n");
@@ -28,10 +29,10 @@ final class FeatureList {
         return Collections.unmodifiableSet(features);
     }
 
-    static String encode(Set<LogFeature> features, boolean admitsEarlierReleases) {
+    static String encode(Set<LogFeature> features) {
         return features.isEmpty()
                 ? "version=1\n"
-                : "version=" + (admitsEarlierReleases ? 1 : 2) + "\nfeatures="
+                : "version=2\nfeatures="
                         + features.stream().map(LogFeature::label).collect(Collectors.joining(",")) + "\n";
     }
 

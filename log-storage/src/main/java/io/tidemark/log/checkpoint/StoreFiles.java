@@ -156,19 +156,8 @@ public final class StoreFiles {
     }
 
     public void writeState(StoreState state) throws IOException {
-        write(state, false);
-    }
-
-    /** Writes the state so that releases up to 0.4 accept it whatever its features, until {@link #writeState}. */
-    public void writeStateForEarlierRelease(StoreState state) throws IOException {
-        write(state, true);
-    }
-
-    private void write(StoreState state, boolean admitsEarlierReleases) throws IOException {
         SmallFile.replaceSealed(
-                fileSystem,
-                LogFile.STORE_STATE.in(directory),
-                FeatureList.encode(state.features(), admitsEarlierReleases) + state.encode());
+                fileSystem, LogFile.STORE_STATE.in(directory), FeatureList.encode(state.features()) + state.encode());
     }
 
     /** Returns null after an unclean shutdown, or if the marker belongs to another run or incarnation. */

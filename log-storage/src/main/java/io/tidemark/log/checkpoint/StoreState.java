@@ -166,15 +166,8 @@ public record StoreState(
                 + controllerEpoch + "\ntimeMs=" + clock.timeMs() + "\nnanoTime=" + clock.nanoTime() + "\nwallClock="
                 + clock.wallClock().encode() + "\nfilesPlacedMs=" + copy.filesPlacedMs() + "\ncopiedAt="
                 + copy.copiedAt() + "\nrecordsImports=" + recordsImports + "\n"
-                + (copy.bornMs() == 0 ? "" : "bornMs=" + copy.bornMs() + "\n") + encodeBounds();
-    }
-
-    /** Only release 0.5 reads the last two lines. With these values, it takes no bounds file of 0.4 for a copy. */
-    private String encodeBounds() {
-        return copy.boundsSince() < 0
-                ? ""
-                : "manifestsSince=" + copy.boundsSince() + "\nmanifestsFoundMs=" + Long.MAX_VALUE
-                        + "\nmanifestsCopied=false\n";
+                + (copy.bornMs() == 0 ? "" : "bornMs=" + copy.bornMs() + "\n")
+                + (copy.boundsSince() < 0 ? "" : "manifestsSince=" + copy.boundsSince() + "\n");
     }
 
     /**

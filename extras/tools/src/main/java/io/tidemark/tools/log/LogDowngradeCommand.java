@@ -10,14 +10,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tidemark log downgrade}: lets an earlier release open a data directory whose features it knows. */
+/** {@code tidemark log downgrade}: checks that the previous release can open a data directory. */
 @Command(
         name = "downgrade",
         description = {
             "Prepares a data directory for an earlier release.",
-            "Releases up to 0.4 reject a directory in which this release has found transactions or an archive. "
-                    + "This command removes that protection if the given release knows the features in use. It "
-                    + "changes no records. The broker or application must be stopped.",
+            "Release 0.9 knows every feature of this one, so the command only checks the directory. To go back further, "
+                    + "start and stop 0.9 on it, and then use that release's command. The broker or application "
+                    + "must be stopped.",
             "Exit code 1 when the release does not know a feature of the directory."
         })
 final class LogDowngradeCommand extends Subcommand implements Callable<Integer> {
@@ -28,7 +28,7 @@ final class LogDowngradeCommand extends Subcommand implements Callable<Integer> 
             names = "--to",
             paramLabel = "RELEASE",
             required = true,
-            description = "The release that will open the directory, such as 0.4.")
+            description = "The release that will open the directory: 0.9.")
     private String release = "";
 
     @Override
@@ -37,9 +37,7 @@ final class LogDowngradeCommand extends Subcommand implements Callable<Integer> 
                 .map(LogFeature::label)
                 .toList();
         out().println("release " + release + " can open the directory: directory=" + path + ", features="
-                + (features.isEmpty()
-                        ? "none"
-                        : String.join(",", features) + "; do not start an earlier release on it"));
+                + (features.isEmpty() ? "none" : String.join(",", features)));
         return 0;
     }
 }

@@ -109,14 +109,13 @@ class ReleasedTransactionsTest {
 
         assertEquals(
                 1,
-                CommandRun.of("log", "downgrade", data.toString(), "--to", "0.3")
+                CommandRun.of("log", "downgrade", data.toString(), "--to", "0.8")
                         .exitCode());
-        assertEquals("version=2", Files.readAllLines(state).get(0));
         assertEquals(
                 0,
-                CommandRun.of("log", "downgrade", data.toString(), "--to", "0.4")
+                CommandRun.of("log", "downgrade", data.toString(), "--to", "0.9")
                         .exitCode());
-        assertEquals("version=1", Files.readAllLines(state).get(0));
+        assertEquals("version=2", Files.readAllLines(state).get(0));
         assertEquals(0, CommandRun.of("log", "verify", data.toString()).exitCode());
     }
 

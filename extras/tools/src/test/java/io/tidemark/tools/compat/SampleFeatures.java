@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Data directories that list no feature, one or both. {@code downgraded} has both, and was handed to release 0.4. */
+/** Data directories that list no feature, one or both. {@code downgraded} has both, and has passed a downgrade. */
 final class SampleFeatures {
     /** The lowest producer id of Tidemark's own transactions. */
     private static final long PRODUCER_ID = 1L << 62;
@@ -28,7 +28,7 @@ final class SampleFeatures {
         write(directory, "archive", List.of(LogFeature.ARCHIVE));
         write(directory, "both", List.of(LogFeature.TRANSACTIONS, LogFeature.ARCHIVE));
         write(directory, "downgraded", List.of(LogFeature.TRANSACTIONS, LogFeature.ARCHIVE));
-        StoreLife.prepareDowngrade(directory.resolve("downgraded"), "0.4");
+        StoreLife.prepareDowngrade(directory.resolve("downgraded"), "0.9");
     }
 
     private static void write(Path directory, String name, List<LogFeature> features)
