@@ -1,5 +1,6 @@
 /** A common API for coordination services, and an in-process back end. */
 module io.tidemark.coordination {
+    requires org.apache.commons.io;
     requires org.slf4j;
     requires static transitive org.jspecify;
     requires static org.jetbrains.annotations;

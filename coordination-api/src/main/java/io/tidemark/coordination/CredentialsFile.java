@@ -64,7 +64,7 @@ final class CredentialsFile {
         } catch (IOException unreadable) {
             throw new IllegalArgumentException(
                     "credentials cannot be read: file=" + file.toAbsolutePath()
-                            + "; check that the file exists, is readable, small, and UTF-8",
+                            + "; check that the file exists, is readable and small",
                     unreadable);
         } catch (IllegalArgumentException malformed) {
             throw unusable(file, String.valueOf(malformed.getMessage()));

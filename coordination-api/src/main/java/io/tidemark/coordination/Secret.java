@@ -1,6 +1,7 @@
 package io.tidemark.coordination;
 
 import io.tidemark.coordination.spi.SystemSeam;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -85,6 +86,9 @@ public final class Secret {
         String value;
         try {
             value = source.read();
+        } catch (CharConversionException malformed) {
+            throw new CoordinationException(
+                    "a secret cannot be read: " + origin + ", cause=" + malformed.getMessage(), malformed);
         } catch (IOException unreadable) {
             throw new CoordinationException(
                     "a secret cannot be read: " + origin + "; check that the file exists, is readable and small",

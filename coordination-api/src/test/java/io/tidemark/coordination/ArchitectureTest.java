@@ -43,6 +43,7 @@ final class ArchitectureTest {
                     "io.tidemark.coordination.internal",
                     "io.tidemark.coordination.spi",
                     "io.tidemark.coordination.thread",
+                    "org.apache.commons.io..",
                     "org.jetbrains..",
                     "org.jspecify..",
                     "org.slf4j..");

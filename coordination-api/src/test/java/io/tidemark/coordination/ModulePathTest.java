@@ -7,6 +7,7 @@ import java.lang.module.Configuration;
 import java.lang.module.ModuleFinder;
 import java.nio.file.Path;
 import java.util.Set;
+import org.apache.commons.io.ByteOrderMark;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -16,7 +17,8 @@ final class ModulePathTest {
 
     @Test
     void shouldFindTheLocalBackEndOnTheModulePath() throws Exception {
-        ModuleFinder finder = ModuleFinder.of(pathOf(Coordinations.class), pathOf(LoggerFactory.class));
+        ModuleFinder finder =
+                ModuleFinder.of(pathOf(Coordinations.class), pathOf(LoggerFactory.class), pathOf(ByteOrderMark.class));
         Configuration configuration =
                 ModuleLayer.boot().configuration().resolve(finder, ModuleFinder.of(), Set.of(MODULE));
         ClassLoader loader = ModuleLayer.boot()

@@ -26,7 +26,10 @@ public final class ConfigKeys {
         return values;
     }
 
-    /** {@link Properties#load} leaves a byte order mark in the first key, even if that line is a comment. */
+    /**
+     * An application that calls {@link Properties#load} itself leaves a byte order mark in the first key, even if that
+     * line is a comment. A client would ignore that key, although it may be {@code security.protocol}.
+     */
     private static String key(Object key) {
         return text(key.toString().replaceFirst("^(\uFEFF|\u00EF\u00BB\u00BF)", ""));
     }

@@ -1,5 +1,6 @@
 package io.tidemark.security;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -8,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.FutureTask;
@@ -53,6 +55,21 @@ class ScramCredentialsFileTest {
         ScramCredentialsFile.at(link).put("b", PASSWORD);
         assertEquals(List.of("a", "b"), file.users());
         assertTrue(Files.readAllLines(path).contains("# billing"));
+    }
+
+    @Test
+    void shouldAcceptLatin1InACommentButNotInAName() throws IOException {
+        file.put("jörg", PASSWORD);
+        String text = Files.readString(path);
+        Files.writeString(path, "# für\n", ISO_8859_1, StandardOpenOption.APPEND);
+        file.put("b", PASSWORD);
+        assertEquals(List.of("b", "jörg"), file.users());
+        assertTrue(Files.readAllLines(path).contains("# f?r"));
+
+        Files.writeString(path, text, ISO_8859_1);
+        assertEquals(
+                "line 3 of the credentials file " + path + " is not UTF-8 (save the file as UTF-8)",
+                assertThrows(IllegalArgumentException.class, file::users).getMessage());
     }
 
     @Test

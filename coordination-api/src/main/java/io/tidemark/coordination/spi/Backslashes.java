@@ -24,18 +24,22 @@ final class Backslashes {
     private static final Pattern SUBJECT_ESCAPE = Pattern.compile("\\\\\\\\|\\\\([,+\"<>;]|\\p{XDigit}{2})");
     private static final Pattern DRIVE = Pattern.compile("/*[A-Za-z]:\\\\(?!\\\\)");
     private static final Pattern ESCAPED = Pattern.compile("(?:[^\\\\]++|\\\\[\\\\:=#! ]|\\\\u\\p{XDigit}{4})*+\\\\?");
+    private static final Pattern COMMENT = Pattern.compile("\\s*[#!]");
     private static final Pattern NO_CONTINUATION = Pattern.compile("\\s*([#!].*|[\\w.]+\\s*=.*)?");
 
     private Backslashes() {}
 
-    /** Throws {@link IllegalArgumentException} if a path would take in the next line's key. */
+    /** Throws {@link IllegalArgumentException} if a line is not text, or a path would take in the next key. */
     static String escape(List<String> lines) {
         StringBuilder text = new StringBuilder();
         boolean isContinuation = false;
         boolean isPrincipals = false;
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
-            boolean isComment = !isContinuation && line.matches("\\s*[#!].*");
+            boolean isComment = !isContinuation && COMMENT.matcher(line).lookingAt();
+            if (!isComment) {
+                TypedText.check(line, "line " + (i + 1));
+            }
             if (!isContinuation) {
                 isPrincipals = PRINCIPALS_ENTRY.matcher(line).lookingAt();
                 line = escapePath(lines, i);

@@ -43,7 +43,7 @@ final class PemFile {
             }
         }
         if (certificates.isEmpty()) {
-            throw new GeneralSecurityException("the file holds no certificate in PEM");
+            throw new GeneralSecurityException("the file holds no certificate in PEM, or is not saved as UTF-8");
         }
         return certificates;
     }

@@ -1,6 +1,7 @@
 package io.tidemark.coordination.spi;
 
 import io.tidemark.coordination.thread.Runner;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.DirectoryStream;
@@ -63,13 +64,18 @@ public final class SystemSeam {
     }
 
     /**
-     * Reads a small UTF-8 or UTF-16 file, without its byte order mark.
+     * Reads a small file in UTF-8, or in UTF-16 with a byte order mark. The result has no such mark.
      *
      * @throws IOException if it is unreadable, larger than {@code sizeBytesMax} or malformed; the message never quotes
      *     its contents
      */
     public static String readSecret(Path file, int sizeBytesMax) throws IOException {
-        return TypedText.decodeStrictly(readFile(file, sizeBytesMax));
+        byte[] bytes = readFile(file, sizeBytesMax);
+        try {
+            return TypedText.decodeStrictly(bytes);
+        } catch (IllegalArgumentException malformed) {
+            throw new CharConversionException(malformed.getMessage());
+        }
     }
 
     /**

@@ -1,38 +1,81 @@
 package io.tidemark.coordination.spi;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.StringReader;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
+import java.nio.charset.CodingErrorAction;
 import java.util.List;
+import java.util.Objects;
 import java.util.Properties;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.commons.io.ByteOrderMark;
+import org.apache.commons.io.input.BOMInputStream;
 import org.jetbrains.annotations.ApiStatus;
 
 /**
- * Decodes text files as editors save them: UTF-8 or UTF-16, with or without a byte order mark.
- *
- * <p>Meant for Tidemark's own code. Instead, use {@link java.nio.file.Files#readString}.
+ * Decodes the files that people edit. A file is UTF-8, or has a byte order mark that says UTF-16. Comments may be in
+ * any encoding, so a parser calls {@link #decode}, and then {@link #check} for all that is not a comment.
  */
 @ApiStatus.Internal
 @SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class TypedText {
-    private static final String BYTE_ORDER_MARK = "\uFEFF";
-    private static final String REPLACEMENT = "\uFFFD";
+    /** Half a surrogate pair, which no valid bytes decode to. */
+    private static final String UNDECODABLE = "\uDC00";
+
+    private static final Pattern NOT_TEXT = Pattern.compile("[\\p{Cs}\\x00\\uFEFF]");
 
     private TypedText() {}
 
-    /** Returns the text without its byte order mark. Malformed bytes become U+FFFD. */
+    /** Returns the text after the byte order mark. Malformed bytes become a character that {@link #check} rejects. */
+    @SuppressWarnings("deprecation") // The builder needs Commons IO 2.12, and the host may have an older one.
     public static String decode(byte[] bytes) {
-        return withoutMark(new String(bytes, charset(bytes)));
+        try (BOMInputStream input = new BOMInputStream(
+                new ByteArrayInputStream(bytes), ByteOrderMark.UTF_8, ByteOrderMark.UTF_16LE, ByteOrderMark.UTF_16BE)) {
+            return Charset.forName(Objects.requireNonNullElse(input.getBOMCharsetName(), "UTF-8"))
+                    .newDecoder()
+                    .onMalformedInput(CodingErrorAction.REPLACE)
+                    .replaceWith(UNDECODABLE)
+                    .decode(ByteBuffer.wrap(input.readAllBytes()))
+                    .toString();
+        } catch (IOException impossible) {
+            throw new UncheckedIOException(impossible);
+        }
     }
 
-    static String decodeStrictly(byte[] bytes) throws CharacterCodingException {
-        return withoutMark(
-                charset(bytes).newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
+    /**
+     * Decodes a file that has no comments.
+     *
+     * @throws IllegalArgumentException if {@link #check} rejects a line
+     */
+    public static String decodeStrictly(byte[] bytes) {
+        String text = decode(bytes);
+        List<String> lines = text.lines().toList();
+        for (int i = 0; i < lines.size(); i++) {
+            check(lines.get(i), "line " + (i + 1));
+        }
+        return text;
+    }
+
+    /**
+     * Rejects decoded text with a character that belongs in no name or value.
+     *
+     * @param where names the text in the message, such as {@code line 3}
+     * @throws IllegalArgumentException with a message that never quotes the text
+     */
+    public static void check(String text, String where) {
+        Matcher found = NOT_TEXT.matcher(text);
+        if (found.find()) {
+            String problem = switch (found.group()) {
+                case "\0" -> "has a zero byte, as in UTF-16 without a byte order mark (save the file as UTF-8)";
+                case "\uFEFF" -> "has a stray byte order mark, as where two files were joined (remove it)";
+                default -> "is not UTF-8 (save the file as UTF-8)";
+            };
+            throw new IllegalArgumentException(where + " " + problem);
+        }
     }
 
     /**
@@ -42,16 +85,7 @@ public final class TypedText {
      * @throws IllegalArgumentException if the file is malformed; the message never quotes its contents
      */
     public static Properties properties(byte[] bytes) {
-        // Concatenated files have a byte order mark at the start of each part.
-        String text = decode(bytes).replace("\n" + BYTE_ORDER_MARK, "\n");
-        List<String> lines = text.lines().map(String::strip).toList();
-        for (int i = 0; i < lines.size(); i++) {
-            String line = lines.get(i);
-            if (!line.startsWith("#") && !line.startsWith("!") && line.contains(REPLACEMENT)) {
-                throw new IllegalArgumentException("line " + (i + 1) + " is not UTF-8 (save the file as UTF-8)");
-            }
-        }
-        String escaped = Backslashes.escape(text.lines().toList());
+        String escaped = Backslashes.escape(decode(bytes).lines().toList());
         Properties properties = new Properties();
         try {
             properties.load(new StringReader(escaped));
@@ -60,23 +94,5 @@ public final class TypedText {
             throw new IllegalArgumentException("it has a malformed \\u escape (write a backslash as \\\\)");
         }
         return properties;
-    }
-
-    /** Without a byte order mark, UTF-16 shows in the zero byte of an ASCII character. */
-    private static Charset charset(byte[] bytes) {
-        if (bytes.length < 2) {
-            return UTF_8;
-        }
-        if (bytes[0] == 0 || (bytes[0] == (byte) 0xfe && bytes[1] == (byte) 0xff)) {
-            return StandardCharsets.UTF_16BE;
-        }
-        if (bytes[1] == 0 || (bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe)) {
-            return StandardCharsets.UTF_16LE;
-        }
-        return UTF_8;
-    }
-
-    private static String withoutMark(String text) {
-        return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
     }
 }

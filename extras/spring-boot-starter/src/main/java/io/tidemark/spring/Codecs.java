@@ -1,7 +1,5 @@
 package io.tidemark.spring;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.statemachine.StateMachine;
@@ -33,7 +31,8 @@ final class Codecs {
 
     /** Makes codecs with the application's mapper. */
     private interface Json {
-        ValueCodec<?> codec(Argument argument);
+        /** A single value counts as a list of one only if nothing follows it, so that "42 pears" is not "42". */
+        ValueCodec<?> codec(Argument argument, boolean acceptsSingleValue);
     }
 
     private final Map<String, Optional<ValueCodec<?>>> topicCodecs = new ConcurrentHashMap<>();
@@ -95,7 +94,11 @@ final class Codecs {
         ValueCodec<T> own = bean(type);
         return own != null
                 ? own
-                : json("the state machine", type, new Argument(machineClass, StateMachine.class, index));
+                : json(
+                        "the state machine",
+                        type,
+                        new Argument(machineClass, StateMachine.class, index),
+                        /* acceptsSingleValue= */ false);
     }
 
     /** Returns the codec of the {@link Topic} bean with this name, or null. */
@@ -124,29 +127,28 @@ final class Codecs {
         } else if (type.resolve() == byte[].class) {
             return ValueCodec.bytes();
         }
-        Type owner = ResolvableType.forClassWithGenerics(ValueCodec.class, type).getType();
-        return json("the topic", type, new Argument(owner, ValueCodec.class, 0));
+        return json("the topic", type, valuesOf(type), /* acceptsSingleValue= */ false);
     }
 
-    /** Like {@link #ofValues}, for a listener method. Its list in JSON may also be one object instead of an array. */
+    /** Like {@link #ofValues}, for a listener method. Its list in JSON may also be one value instead of an array. */
     ValueCodec<?> ofParameter(ResolvableType type) {
-        @SuppressWarnings("unchecked") // A listener only decodes.
-        ValueCodec<Object> codec = (ValueCodec<Object>) ofValues(type);
         if (type.resolve() != List.class || inheritedBean(type) != null) {
-            return codec;
+            return ofValues(type);
         }
+        ValueCodec<Object> codec = json("the topic", type, valuesOf(type), /* acceptsSingleValue= */ true);
         return ValueCodec.of(codec::encode, bytes -> {
-            // This charset keeps every byte as it is.
-            String text = new String(bytes, ISO_8859_1).stripLeading();
             try {
-                return codec.decode(text.startsWith("{") ? ("[" + text + "]").getBytes(ISO_8859_1) : bytes);
+                return codec.decode(bytes);
             } catch (IOException | RuntimeException e) {
-                if (text.startsWith("[")) {
-                    throw e;
-                }
-                throw new IOException("the value is not a JSON array; for a list of records, set batch", e);
+                throw new IOException(
+                        "the value is not a JSON array of the listener's type; for a list of records, set batch", e);
             }
         });
+    }
+
+    private static Argument valuesOf(ResolvableType type) {
+        return new Argument(
+                ResolvableType.forClassWithGenerics(ValueCodec.class, type).getType(), ValueCodec.class, 0);
     }
 
     @SuppressWarnings("unchecked") // The bean has that type.
@@ -173,13 +175,13 @@ final class Codecs {
     }
 
     @SuppressWarnings("unchecked") // The argument is that type.
-    private <T> ValueCodec<T> json(String user, ResolvableType type, Argument argument) {
+    private <T> ValueCodec<T> json(String user, ResolvableType type, Argument argument, boolean acceptsSingleValue) {
         Json found = findJson();
         if (found == null) {
             throw new InvalidPropertiesException(user + " has no codec: type=" + type
                     + "; add Jackson, as with spring-boot-starter-json, or define a ValueCodec bean for the type");
         }
-        return (ValueCodec<T>) found.codec(argument);
+        return (ValueCodec<T>) found.codec(argument, acceptsSingleValue);
     }
 
     private @Nullable Json findJson() {
@@ -210,10 +212,15 @@ final class Codecs {
 
         static Json of(BeanFactory beans) {
             var mapper = orElse(bean(beans), com.fasterxml.jackson.databind.ObjectMapper::new);
-            return argument -> {
+            return (argument, acceptsSingleValue) -> {
                 var resolved = mapper.getTypeFactory()
                         .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
                 var reader = mapper.readerFor(resolved);
+                if (acceptsSingleValue) {
+                    reader = reader.withFeatures(
+                            com.fasterxml.jackson.databind.DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY,
+                            com.fasterxml.jackson.databind.DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+                }
                 return ValueCodec.<Object>of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
             };
         }
@@ -230,10 +237,15 @@ final class Codecs {
 
         static Json of(BeanFactory beans) {
             var mapper = orElse(bean(beans), tools.jackson.databind.ObjectMapper::new);
-            return argument -> {
+            return (argument, acceptsSingleValue) -> {
                 var resolved = mapper.getTypeFactory()
                         .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
                 var reader = mapper.readerFor(resolved);
+                if (acceptsSingleValue) {
+                    reader = reader.withFeatures(
+                            tools.jackson.databind.DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY,
+                            tools.jackson.databind.DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+                }
                 return ValueCodec.<Object>of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
             };
         }

@@ -212,6 +212,17 @@ final class TypedInputTest {
                 run("", "topic reassign start --reassignment-json-file " + plan));
     }
 
+    @Test
+    void shouldSayToSaveAPlanOrAPasswordAsUtf8() throws IOException {
+        Path plan = Files.writeString(directory.resolve("latin.json"), "{\n\"note\":\"für\"}", ISO_8859_1);
+        assertFails(
+                "file=" + plan + ": line 2 is not UTF-8 (save the file as UTF-8)",
+                run("", "topic reassign start --plan " + plan));
+        assertFails(
+                "standard input cannot be read: line 1 has a zero byte",
+                CommandRun.withInput("p\0w\0", "user", "add", "a", "--file=" + directory.resolve("users")));
+    }
+
     private static Broker startBroker(String name, String lines) throws IOException {
         Path file = save(
                 name + ".properties",

@@ -1,5 +1,6 @@
 package io.tidemark.security.internal;
 
+import io.tidemark.coordination.spi.TypedText;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.Authorizer;
 import io.tidemark.security.Principal;
@@ -52,8 +53,7 @@ final class AccessRules implements Authorizer {
 
     /** Throws {@link IllegalArgumentException} with the number of the first invalid line. */
     AccessRules(String text) {
-        // Concatenated files have a byte order mark at the start of each part.
-        List<String> lines = text.replace("\uFEFF", "").lines().toList();
+        List<String> lines = text.lines().toList();
         // A principal with many rules causes at most one warning.
         Map<String, PrincipalEntry> principals = new HashMap<>();
         for (int i = 0; i < lines.size(); i++) {
@@ -73,7 +73,9 @@ final class AccessRules implements Authorizer {
         List<String> fields = new ArrayList<>();
         Matcher field = FIELD.matcher(line);
         for (int at = 0; at < line.length() && line.charAt(at) != '#'; at = field.end()) {
-            require(field.region(at, line.length()).lookingAt(), "quotes must enclose a whole field; " + SYNTAX);
+            boolean isField = field.region(at, line.length()).lookingAt();
+            TypedText.check(isField ? field.group() : line, "the line");
+            require(isField, "quotes must enclose a whole field; " + SYNTAX);
             String word = field.group(2);
             require(
                     word == null || !LIST_OR_QUOTED.matcher(word).matches() || fields.size() == 1,
@@ -86,7 +88,6 @@ final class AccessRules implements Authorizer {
 
     private void add(List<String> fields, Map<String, PrincipalEntry> principals) {
         require(fields.size() == 3 || fields.size() == 4, "wrong number of fields; " + SYNTAX);
-        require(fields.stream().noneMatch(field -> field.contains("\uFFFD")), "the line is not UTF-8");
         PrincipalEntry entry = principals.computeIfAbsent(fields.get(0), PrincipalNames::parse);
         String principal = entry.name();
         require(!principal.isEmpty(), "the principal is empty");

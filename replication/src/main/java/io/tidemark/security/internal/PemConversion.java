@@ -1,6 +1,6 @@
 package io.tidemark.security.internal;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -42,15 +42,14 @@ final class PemConversion {
         return pem.substring(0, key.start()) + block("PRIVATE KEY", pkcs8) + pem.substring(key.end());
     }
 
-    /** Rewrites a DER certificate as PEM, and returns other contents unchanged. Each character is one byte. */
-    static String fromDerCertificate(String contents) {
-        byte[] bytes = contents.getBytes(ISO_8859_1);
+    /** Rewrites a DER certificate as PEM, and returns other contents unchanged. */
+    static byte[] fromDerCertificate(byte[] bytes) {
         try {
             return bytes.length > 0 && bytes[0] == SEQUENCE && parse(bytes).getEncoded().length == bytes.length
-                    ? block("CERTIFICATE", bytes)
-                    : contents;
+                    ? block("CERTIFICATE", bytes).getBytes(US_ASCII)
+                    : bytes;
         } catch (CertificateException notACertificate) {
-            return contents;
+            return bytes;
         }
     }
 

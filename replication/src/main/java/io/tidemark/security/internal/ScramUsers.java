@@ -4,6 +4,7 @@ import static io.tidemark.security.internal.ScramHash.SHA_256;
 import static io.tidemark.security.internal.ScramHash.SHA_512;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.coordination.spi.TypedText;
 import io.tidemark.security.Principal;
 import java.nio.CharBuffer;
 import java.nio.file.Path;
@@ -49,6 +50,7 @@ public final class ScramUsers {
             if (decoy.matches()) {
                 decoyKey = Base64.getDecoder().decode(decoy.group(1));
             } else if (!line.isEmpty() && !line.startsWith("#")) {
+                TypedText.check(line, "line " + (i + 1) + " of the credentials file " + file);
                 addUser(file, i, BLANKS.split(line, -1));
             }
         }

@@ -1,5 +1,7 @@
 package io.tidemark.security.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
@@ -8,7 +10,6 @@ import io.tidemark.coordination.spi.TlsMaterial;
 import io.tidemark.coordination.spi.TypedText;
 import io.tidemark.security.SecurityConfig;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
@@ -17,6 +18,7 @@ import java.security.PrivateKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
@@ -42,44 +44,51 @@ final class TlsFiles {
     private static final String PEM_START = "-----BEGIN";
     private static final Pattern ENCRYPTED_KEY = Pattern.compile("BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED");
     private static final String GENERAL_ADVICE = "check its contents, format and password";
+    private static final String ENCODING_ADVICE = "; save a PEM file as UTF-8";
     private static final List<String> KEY_TYPES = List.of("RSA", "RSASSA-PSS", "EC", "EdDSA");
 
     private final SecurityConfig config;
 
-    // One character per byte.
-    private final String keys;
-    private final String trust;
+    private final byte[] keyStore;
+    private final byte[] keyFile;
+    private final byte[] trustStore;
 
     TlsFiles(SecurityConfig config) {
         this.config = config;
-        this.keys = read(KEY_STORE, config.keyStore()) + read("ssl.key.location", config.keyFile());
-        this.trust = read(TRUST_STORE, config.trustStore());
+        this.keyStore = read(KEY_STORE, config.keyStore());
+        this.keyFile = read("ssl.key.location", config.keyFile());
+        this.trustStore = read(TRUST_STORE, config.trustStore());
     }
 
     boolean hasSameContents(TlsFiles other) {
-        return keys.equals(other.keys) && trust.equals(other.trust);
+        return Arrays.equals(keyStore, other.keyStore)
+                && Arrays.equals(keyFile, other.keyFile)
+                && Arrays.equals(trustStore, other.trustStore);
     }
 
     X509ExtendedTrustManager trustManager() {
-        String contents = PemConversion.fromDerCertificate(trust);
+        byte[] contents = PemConversion.fromDerCertificate(trustStore);
+        String text = TypedText.decode(contents);
         try {
             return TlsMaterial.trustManagerOf(
                     config.trustStore().isEmpty()
                             ? null
                             : TlsMaterial.parseTrustStore(
-                                    bytes(contents),
-                                    format(config.trustStoreType(), contents),
+                                    contents,
+                                    format(config.trustStoreType(), text),
                                     config.trustStorePassword().isEmpty()
                                             ? null
                                             : reveal(config.trustStorePassword())));
         } catch (IOException | GeneralSecurityException | IllegalArgumentException | CoordinationException e) {
             // Without the password, the encrypted certificates of a PKCS #12 file are skipped.
-            boolean mayNeedPassword = config.trustStorePassword().isEmpty() && !contents.contains(PEM_START);
+            String advice = config.trustStorePassword().isEmpty()
+                    ? "a PKCS #12 file also needs ssl.truststore.password"
+                    : GENERAL_ADVICE;
             throw unusable(
                     TRUST_STORE,
                     config.trustStore(),
                     e,
-                    mayNeedPassword ? "a PKCS #12 file also needs ssl.truststore.password" : GENERAL_ADVICE);
+                    text.contains(PEM_START) ? GENERAL_ADVICE : advice + ENCODING_ADVICE);
         }
     }
 
@@ -87,30 +96,31 @@ final class TlsFiles {
         if (config.keyStore().isEmpty()) {
             return new KeyManager[0];
         }
+        String keys = TypedText.decode(keyStore) + TypedText.decode(keyFile);
         try {
             TlsStore.Format format = format(config.keyStoreType(), keys);
             char[] keyPassword = reveal(config.keyPassword().or(config::keyStorePassword));
             KeyStore store = format == TlsStore.Format.PEM
-                    ? TlsMaterial.parseKeyStore(bytes(PemConversion.withPkcs8Key(keys)), format, keyPassword)
-                    : TlsMaterial.parseKeyStore(bytes(keys), format, reveal(config.keyStorePassword()));
+                    ? TlsMaterial.parseKeyStore(PemConversion.withPkcs8Key(keys).getBytes(UTF_8), format, keyPassword)
+                    : TlsMaterial.parseKeyStore(keyStore, format, reveal(config.keyStorePassword()));
             checkKeys(store, keyPassword);
             KeyManagerFactory factory = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
             factory.init(store, keyPassword);
             return factory.getKeyManagers();
         } catch (IOException | GeneralSecurityException | IllegalArgumentException | CoordinationException e) {
-            throw unusable(KEY_STORE, config.keyStore(), e, keyAdvice(e));
+            throw unusable(KEY_STORE, config.keyStore(), e, keyAdvice(keys, e));
         }
     }
 
-    private String keyAdvice(Exception cause) {
+    private String keyAdvice(String keys, Exception cause) {
         if (!keys.contains(PEM_START)) {
-            return GENERAL_ADVICE;
+            return GENERAL_ADVICE + ENCODING_ADVICE;
         }
         if (cause instanceof KeyStoreException) {
             return "put the key's certificate first, and each issuer after the certificate that it signed";
         }
         if (!keys.contains("PRIVATE KEY-----")) {
-            return "append the key to the file, or name its file in ssl.key.location";
+            return "append the key to the file, or name its file in ssl.key.location" + ENCODING_ADVICE;
         }
         String advice = GENERAL_ADVICE;
         if (ENCRYPTED_KEY.matcher(keys).find() && !(cause instanceof CertificateException)) {
@@ -182,16 +192,9 @@ final class TlsFiles {
         return password.map(Secret::reveal).orElse("").toCharArray();
     }
 
-    private static byte[] bytes(String contents) {
-        return contents.getBytes(StandardCharsets.ISO_8859_1);
-    }
-
-    private static String read(String key, Optional<Path> file) {
+    private static byte[] read(String key, Optional<Path> file) {
         try {
-            byte[] bytes = file.isEmpty() ? new byte[0] : SystemSeam.readFile(file.get(), FILE_BYTES_MAX);
-            // An editor may have saved a PEM file as UTF-16.
-            String text = TypedText.decode(bytes);
-            return text.contains(PEM_START) ? text : new String(bytes, StandardCharsets.ISO_8859_1);
+            return file.isEmpty() ? new byte[0] : SystemSeam.readFile(file.get(), FILE_BYTES_MAX);
         } catch (IOException e) {
             throw new IllegalArgumentException(
                     key + " cannot be read: file=" + file.get().toAbsolutePath() + ", cause="

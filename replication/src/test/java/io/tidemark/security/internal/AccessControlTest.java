@@ -25,6 +25,7 @@ import io.tidemark.security.Right;
 import io.tidemark.security.SecurityConfig;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,6 +36,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
@@ -101,13 +103,33 @@ public class AccessControlTest {
                 "/O=Acme/CN=a read topic t",
                 "subject=CN=a,O=Acme read topic t",
                 "a read group \"\"",
-                "\uFFFD read topic t"
+                "\uFEFFa read topic t"
             })
     void shouldNameTheInvalidLine(String line) throws IOException {
         Path file = Files.writeString(root.resolve("rules"), "# first\r\n\r\n" + line);
         String message = assertThrows(IllegalArgumentException.class, () -> new RulesFileAuthorizer(file))
                 .getMessage();
         assertTrue(message.contains("file=" + file + ", line=3,"), message);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ISO-8859-1, ''", "UTF-16LE, '\uFEFF'", "UTF-16BE, '\uFEFF'"})
+    void shouldReadRulesWithCommentsThatAreNotUtf8(Charset charset, String mark) throws IOException {
+        Path file = Files.writeString(root.resolve("rules"), mark + "# für\r\nalice read topic t # café\r\n", charset);
+
+        assertTrue(new RulesFileAuthorizer(file).allows(ALICE, READ, TOPIC, "t"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ISO-8859-1, is not UTF-8", "UTF-16LE, without a byte order mark", "UTF-16BE, without a byte order mark"
+    })
+    void shouldSayToSaveTheRulesAsUtf8(Charset charset, String cause) throws IOException {
+        Path file = Files.writeString(root.resolve("rules"), "# first\nalice read group \"café\"", charset);
+
+        String message = assertThrows(IllegalArgumentException.class, () -> new RulesFileAuthorizer(file))
+                .getMessage();
+
+        assertTrue(message.contains("file=" + file) && message.endsWith(cause + " (save the file as UTF-8)"), message);
     }
 
     @Test

@@ -2,12 +2,15 @@ package io.tidemark.security.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Secret;
 import io.tidemark.security.SecurityConfig;
 import java.io.ByteArrayInputStream;
 import java.math.BigInteger;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -19,6 +22,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
+import java.util.Set;
 import org.bouncycastle.asn1.ASN1Encodable;
 import org.bouncycastle.asn1.ASN1Integer;
 import org.bouncycastle.asn1.DERBitString;
@@ -31,6 +35,7 @@ import org.bouncycastle.asn1.x509.V3TBSCertificateGenerator;
 import org.bouncycastle.asn1.x9.X9ObjectIdentifiers;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -83,6 +88,36 @@ class OwnCertificatesTest {
             engines.reload();
             engines.reload();
             assertFalse(engines.certificates().problem().isPresent());
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ISO-8859-1, ''", "UTF-8, '\uFEFF'", "UTF-16LE, '\uFEFF'", "UTF-16BE, '\uFEFF'"})
+    void shouldReadPemFilesWithAPreamble(Charset charset, String mark) throws Exception {
+        write("PEM", -9, 9, "root");
+        for (Path pem : List.of(file, config.trustStore().orElseThrow())) {
+            String text = mark + "Bag Attributes\n    friendlyName: Müller\n" + Files.readString(pem);
+            Files.writeString(pem, text.replace("\n", "\r\n"), charset);
+        }
+
+        TlsFiles files = new TlsFiles(config);
+
+        assertEquals(Set.of("CN=broker"), files.subjects());
+        assertEquals(1, files.trustManager().getAcceptedIssuers().length);
+    }
+
+    @Test
+    void shouldSayToSavePemFilesAsUtf8() throws Exception {
+        write("PEM", -9, 9, "root");
+        for (Path pem : List.of(file, config.trustStore().orElseThrow())) {
+            Files.writeString(pem, Files.readString(pem), StandardCharsets.UTF_16LE);
+        }
+
+        TlsFiles files = new TlsFiles(config);
+
+        for (Executable load : List.<Executable>of(files::keyManagers, files::trustManager)) {
+            String message = assertThrows(IllegalArgumentException.class, load).getMessage();
+            assertTrue(message.contains("save a PEM file as UTF-8"), message);
         }
     }
 

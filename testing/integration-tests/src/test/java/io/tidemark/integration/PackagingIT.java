@@ -244,7 +244,7 @@ final class PackagingIT {
     @Test
     void shouldBackUpAndRestoreOnTheModulePath() throws Exception {
         String modules =
-                "(tidemark-(backup|replication|log|coordination-api)|agrona|disruptor|jackson-core|slf4j-api).*";
+                "(tidemark-(backup|replication|log|coordination-api)|agrona|commons-io|disruptor|jackson-core|slf4j-api).*";
         Path program = Files.writeString(directory.resolve("Restored.java"), """
                 import io.tidemark.backup.*;
                 import io.tidemark.broker.*;
@@ -414,7 +414,8 @@ final class PackagingIT {
 
     /** Puts the back ends on the class path. */
     private static String runModular(Jdk jdk, String... options) throws Exception {
-        String modules = "(tidemark-(replication|log|coordination-api)|agrona|disruptor|jackson|slf4j|jspecify).*";
+        String modules =
+                "(tidemark-(replication|log|coordination-api)|agrona|commons-io|disruptor|jackson|slf4j|jspecify).*";
         Map<Boolean, String> paths = partitionJars("modular", modules);
 
         List<String> arguments = new ArrayList<>(List.of(options));

@@ -1,11 +1,14 @@
 package io.tidemark.tools.admin;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.client.internal.admin.MoveTargets;
+import io.tidemark.coordination.spi.TypedText;
 import io.tidemark.metadata.AdminInboxJson;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.text.LogText;
@@ -98,9 +101,12 @@ final class ReassignStartCommand extends ClientCommand implements Callable<Integ
         }
         AdminInboxJson content;
         try {
-            content = AdminInboxJson.reassignments(file.toString(), Directories.bytes(file));
+            String text = TypedText.decodeStrictly(Directories.bytes(file));
+            content = AdminInboxJson.reassignments(file.toString(), text.getBytes(UTF_8));
         } catch (MetadataFormatException e) {
             throw new CommandFailure("the plan cannot be used: file=" + file + ": " + LogText.escape(e.problem()), e);
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailure("the plan cannot be used: file=" + file + ": " + e.getMessage(), e);
         }
         List<String> problems = content.problems();
         if (!problems.isEmpty()) {

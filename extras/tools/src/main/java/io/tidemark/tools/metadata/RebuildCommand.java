@@ -133,8 +133,8 @@ final class RebuildCommand extends Subcommand implements Runnable {
         }
         try {
             return DirectoryInventory.fromJson(
-                    TypedText.decode(LocalFiles.read(source, "inventory", "check the path")));
-        } catch (MigrationException malformed) {
+                    TypedText.decodeStrictly(LocalFiles.read(source, "inventory", "check the path")));
+        } catch (MigrationException | IllegalArgumentException malformed) {
             throw new CommandFailure("file=" + source + ": " + malformed.getMessage(), malformed);
         }
     }

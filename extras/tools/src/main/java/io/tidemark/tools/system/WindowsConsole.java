@@ -8,17 +8,18 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
+import java.io.OutputStreamWriter;
 import java.io.Reader;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
 import java.nio.charset.Charset;
-import java.nio.charset.CharsetDecoder;
-import java.nio.charset.CodingErrorAction;
+import org.apache.commons.io.function.Uncheck;
+import org.apache.commons.io.output.WriterOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Converts between UTF-8 and the code page of a Windows console. Files, pipes and the terminals of other systems are
  * left unchanged.
+ *
+ * <p>A {@code PrintStream} with the console's charset would convert only strings, but records and JSON are bytes.
  */
 final class WindowsConsole {
     private WindowsConsole() {}
@@ -26,7 +27,7 @@ final class WindowsConsole {
     /** Wraps the stream named {@code stdout} or {@code stderr} if it is a console. */
     static OutputStream output(OutputStream stream, String name) {
         Charset codePage = codePage(name);
-        return codePage == null ? stream : new Output(stream, codePage);
+        return codePage == null ? stream : output(stream, codePage);
     }
 
     /** Wraps standard input if it is a console. Java can tell only if standard output is one too. */
@@ -54,36 +55,13 @@ final class WindowsConsole {
         return Charset.isSupported(name) && !Charset.forName(name).equals(UTF_8) ? Charset.forName(name) : null;
     }
 
-    /** Takes UTF-8. What the code page lacks becomes a question mark. */
-    static final class Output extends OutputStream {
-        private final OutputStream console;
-        private final Charset codePage;
-        private final CharsetDecoder decoder = UTF_8.newDecoder().onMalformedInput(CodingErrorAction.REPLACE);
-        private ByteBuffer incomplete = ByteBuffer.allocate(0);
-
-        Output(OutputStream console, Charset codePage) {
-            this.console = console;
-            this.codePage = codePage;
-        }
-
-        @Override
-        public void write(int value) throws IOException {
-            write(new byte[] {(byte) value}, 0, 1);
-        }
-
-        @Override
-        public void write(byte[] bytes, int offset, int length) throws IOException {
-            incomplete = ByteBuffer.allocate(incomplete.remaining() + length)
-                    .put(incomplete)
-                    .put(bytes, offset, length)
-                    .flip();
-            CharBuffer text = CharBuffer.allocate(incomplete.remaining());
-            decoder.decode(incomplete, text, false);
-            console.write(text.flip().toString().getBytes(codePage));
-        }
+    /** Takes UTF-8, and must be flushed. What the code page lacks becomes a question mark. */
+    static OutputStream output(OutputStream console, Charset codePage) {
+        return Uncheck.get(
+                WriterOutputStream.builder().setCharset(UTF_8).setWriter(new OutputStreamWriter(console, codePage)));
     }
 
-    /** Returns UTF-8. */
+    /** Returns UTF-8 as soon as a line is typed, whereas {@code ReaderInputStream} waits for a full buffer. */
     static final class Input extends InputStream {
         private final Reader console;
         private final char[] text = new char[4096];

@@ -23,9 +23,6 @@ final class PasswordInput {
                 || password.lines().count() > 1) {
             throw new CommandFailure("the password must be one line of 1 to " + LENGTH_MAX + " characters");
         }
-        if (password.contains("\uFFFD")) {
-            throw new CommandFailure("the password is not valid text; use --password-file with a UTF-8 file");
-        }
         return password.toCharArray();
     }
 
@@ -33,14 +30,25 @@ final class PasswordInput {
     private static String readInput(Terminal terminal) throws IOException {
         Console console = System.console();
         if (!terminal.isInteractive() || console == null || !isTerminal(console)) {
-            return TypedText.decode(terminal.in().readNBytes(Secret.FILE_SIZE_BYTES_MAX))
-                    .replaceFirst("[\r\n]+\\z", "");
+            try {
+                return TypedText.decodeStrictly(terminal.in().readNBytes(Secret.FILE_SIZE_BYTES_MAX))
+                        .replaceFirst("[\r\n]+\\z", "");
+            } catch (IllegalArgumentException malformed) {
+                throw new CommandFailure(
+                        "the password on standard input cannot be read: " + malformed.getMessage(), malformed);
+            }
         }
         char[] first = console.readPassword("Password: ");
         if (first == null || !Arrays.equals(first, console.readPassword("Repeat the password: "))) {
             throw new CommandFailure("the passwords differ; nothing was changed");
         }
-        return new String(first);
+        String password = new String(first);
+        // In the POSIX locale, the console silently replaces what is not ASCII.
+        if (!console.charset().newEncoder().canEncode(password)) {
+            throw new CommandFailure("the password is invalid in this locale: charset=" + console.charset()
+                    + "; use --password-file with a UTF-8 file");
+        }
+        return password;
     }
 
     /** From Java 22, which added this method, a console may exist although the input is redirected. */

@@ -32,12 +32,13 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tidemark works with a host's Agrona 1.x and ZooKeeper 3.8. The build copies their jars. */
+/** Tidemark works with a host's Agrona 1.x, Commons IO 2.6 and ZooKeeper 3.8. The build copies their jars. */
 @Tag("slow")
 class OldDependenciesTest {
-    private static final Pattern REPLACED_JAR = Pattern.compile("(agrona|zookeeper|zookeeper-jute)-\\d.*\\.jar");
+    private static final Pattern REPLACED_JAR =
+            Pattern.compile("(agrona|commons-io|zookeeper|zookeeper-jute)-\\d.*\\.jar");
     private static final Pattern REPLACED_TYPE =
-            Pattern.compile("org\\.(agrona|apache\\.zookeeper|apache\\.jute)\\..*");
+            Pattern.compile("org\\.(agrona|apache\\.commons\\.io|apache\\.zookeeper|apache\\.jute)\\..*");
 
     /** Runs in a JVM with the old jars and without flags. */
     static final class Host {
@@ -93,7 +94,7 @@ class OldDependenciesTest {
         }
         JavaClasses library = new ClassFileImporter()
                 .withImportOption(ClassFiles.mentioning(
-                        List.of("org.agrona", "org.apache.zookeeper", "org.apache.jute"),
+                        List.of("org.agrona", "org.apache.commons.io", "org.apache.zookeeper", "org.apache.jute"),
                         "/test-classes/",
                         "-tests.jar",
                         "/io/tidemark/tools/",

@@ -17,11 +17,12 @@ final class WindowsConsoleTest {
     @Test
     void shouldConvertCharactersThatAreSplitBetweenWrites() throws IOException {
         ByteArrayOutputStream console = new ByteArrayOutputStream();
-        OutputStream out = new WindowsConsole.Output(console, CODE_PAGE);
+        OutputStream out = WindowsConsole.output(console, CODE_PAGE);
         for (byte value : "café 日 ".getBytes(UTF_8)) {
             out.write(value);
         }
         out.write(new byte[] {(byte) 0xFF, '!'});
+        out.flush();
         assertEquals("café ? ?!", console.toString(CODE_PAGE));
     }
 
