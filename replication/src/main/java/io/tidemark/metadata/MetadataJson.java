@@ -26,7 +26,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -126,19 +125,12 @@ public final class MetadataJson {
                 json.writeStringField("fixedPartitions", topic.growth().fixed().toString(HEX));
             }
             TopicConfig config = topic.config();
-            // Brokers of version 0 read only these three. The effective limits keep them from deleting the segments
-            // of a compacted topic.
-            writeLong(json, TopicConfig.RETENTION_MS, config.retentionMs());
-            writeLong(json, TopicConfig.RETENTION_BYTES, config.retentionBytes());
-            if (config.isUncleanElectionAllowed()) {
-                json.writeBooleanField(TopicConfig.UNCLEAN_ELECTION, true);
-            }
-            // Brokers of version 1 would reject the whole topic for a value that they do not know.
-            if (!config.keepsAllRecords() && new TopicConfig(config.forVersion1()).sinceVersion() > 0) {
-                writeSettings(json, "config", config.forVersion1());
-            }
-            if (config.formatVersion() > 1) {
-                writeSettings(json, "config2", config.asSet());
+            if (!config.asSet().isEmpty()) {
+                json.writeObjectFieldStart("config2");
+                for (Map.Entry<String, String> setting : config.asSet().entrySet()) {
+                    json.writeStringField(setting.getKey(), setting.getValue());
+                }
+                json.writeEndObject();
             }
             List<String> inherited =
                     config.asSet().keySet().stream().filter(config::isInherited).toList();
@@ -146,15 +138,6 @@ public final class MetadataJson {
                 json.writeStringField("inherited", String.join(",", inherited));
             }
         });
-    }
-
-    private static void writeSettings(JsonGenerator json, String field, Map<String, String> settings)
-            throws IOException {
-        json.writeObjectFieldStart(field);
-        for (Map.Entry<String, String> setting : settings.entrySet()) {
-            json.writeStringField(setting.getKey(), setting.getValue());
-        }
-        json.writeEndObject();
     }
 
     public static TopicState decodeTopic(String key, byte[] value) {
@@ -175,6 +158,7 @@ public final class MetadataJson {
                                 : BigInteger.ZERO)));
     }
 
+    /** Releases up to 0.9 stored settings in up to three forms, of which the latest is complete. */
     private static TopicConfig decodeConfig(JsonFields topic) {
         Map<String, String> overrides = new TreeMap<>();
         String field = topic.has("config2") ? "config2" : "config";
@@ -376,12 +360,6 @@ public final class MetadataJson {
         String message = "bad stored value: key=" + key + ", value=" + JsonFields.shorten(text)
                 + "; expected a decimal number that is not negative; restore the key's value";
         return cause == null ? new MetadataFormatException(message) : new MetadataFormatException(message, cause);
-    }
-
-    private static void writeLong(JsonGenerator json, String name, OptionalLong value) throws IOException {
-        if (value.isPresent()) {
-            json.writeNumberField(name, value.getAsLong());
-        }
     }
 
     static void writeBrokers(JsonGenerator json, String name, List<Integer> brokers) throws IOException {

@@ -1,6 +1,7 @@
 package io.tidemark.metadata;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -30,6 +31,8 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MetadataJsonTest {
     private static final String KEY = "/brokers/topics/t/x/partitions/0/state";
@@ -97,32 +100,21 @@ class MetadataJsonTest {
         assertEquals("42", text(MetadataJson.encodeNumber(42)));
     }
 
-    @Test
-    void shouldShowOlderBrokersUnlimitedRetentionForACompactedTopic() {
-        TopicConfig config = new TopicConfig(Map.of("cleanup.policy", "compact", "retention.ms", "5"));
-        TopicState topic =
-                new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.REPLICATED, 4, config, GrowthScope.NONE);
-        String json = text(MetadataJson.encode(topic));
-        assertTrue(
-                json.endsWith("\"retention.ms\":-1,\"retention.bytes\":-1,"
-                        + "\"config\":{\"cleanup.policy\":\"compact\",\"retention.ms\":\"5\"}}"),
-                json);
-        assertEquals(topic, MetadataJson.decodeTopic(KEY, MetadataJson.encode(topic)));
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {retention.ms=5} | "retention.ms":5
+            {unclean.leader.election.enable=true} | "unclean.leader.election.enable":true
+            {cleanup.policy=compact} | "retention.ms":-1,"retention.bytes":-1,"config":{"cleanup.policy":"compact"}
+            {segment.bytes=14} | "config":{"segment.bytes":"1024"},"config2":{"segment.bytes":"14"}
+            """)
+    void shouldReadEachStoredFormOfSettings(String expected, String fields) {
+        String plain = text(MetadataJson.encode(new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.REPLICATED)));
+        byte[] stored = plain.replace("}", "," + fields + "}").getBytes(StandardCharsets.UTF_8);
+        assertEquals(expected, MetadataJson.decodeTopic(KEY, stored).config().toString());
     }
 
     @Test
-    void shouldShowOlderBrokersUnlimitedRetentionForATopicWithoutCleanup() {
-        TopicConfig config = new TopicConfig(Map.of("cleanup.policy", "none"));
-        TopicState topic =
-                new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.REPLICATED, 4, config, GrowthScope.NONE);
-        String json = text(MetadataJson.encode(topic));
-        assertTrue(json.contains("\"retention.ms\":-1,\"retention.bytes\":-1,\"config2\":{"), json);
-        assertEquals(topic, MetadataJson.decodeTopic(KEY, MetadataJson.encode(topic)));
-        assertEquals(2, config.sinceVersion());
-    }
-
-    @Test
-    void shouldShowOlderBrokersOnlyTheSettingsAndValuesThatTheyKnow() {
+    void shouldStoreSettingsAsTheyWereSet() {
         TopicConfig config = new TopicConfig(Map.of(
                         "cleanup.policy", "delete,compact",
                         "compression.type", "zstd",
@@ -133,16 +125,17 @@ class MetadataJsonTest {
                         "unclean.leader.election.enable", "false"))
                 .inheriting(List.of("segment.bytes"));
         TopicState topic = new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.REPLICATED).configured(config);
-        String json = text(MetadataJson.encode(topic));
-        String forOlder = "\"retention.ms\":-1,\"retention.bytes\":-1,\"config\":{"
-                + "\"cleanup.policy\":\"compact,delete\","
-                + "\"delete.retention.ms\":\"3155760000000\",\"retention.bytes\":\"-1\",\"retention.ms\":\"-1\","
-                + "\"segment.bytes\":\"1024\"},\"config2\"";
-        assertTrue(json.contains(forOlder), json);
         assertEquals(topic, MetadataJson.decodeTopic(KEY, MetadataJson.encode(topic)));
-        assertEquals(1, config.sinceVersion());
-        // The copy that an older controller publishes must not replace the stored topic.
-        assertTrue(topic.isNewerThan(topic.configured(new TopicConfig(config.forVersion1()))));
+    }
+
+    // Beside its logs, a broker of release 0.2 saved only the settings that it knew.
+    @Test
+    void shouldPreferACompleteTopicToASavedCopyOfTheSameRevision() {
+        TopicState topic = new TopicState("t", new UUID(1, 2), 3, 2, 1, Durability.REPLICATED);
+        TopicState complete = topic.configured(new TopicConfig(Map.of("cleanup.policy", "none")));
+        TopicState saved = topic.configured(new TopicConfig(Map.of("retention.ms", "-1", "retention.bytes", "-1")));
+        assertTrue(complete.isNewerThan(saved));
+        assertFalse(saved.isNewerThan(complete));
     }
 
     @Test
@@ -173,7 +166,9 @@ class MetadataJsonTest {
                 TopicConfig.DEFAULT.with(Map.of("retention.ms", "5", "unclean.leader.election.enable", "true")),
                 GrowthScope.NONE);
         json = text(MetadataJson.encode(topic));
-        assertTrue(json.endsWith("\"revision\":4,\"retention.ms\":5,\"unclean.leader.election.enable\":true}"), json);
+        assertTrue(
+                json.endsWith("\"config2\":{\"retention.ms\":\"5\",\"unclean.leader.election.enable\":\"true\"}}"),
+                json);
         assertEquals(topic, MetadataJson.decodeTopic(KEY, MetadataJson.encode(topic)));
         assertEquals(
                 Map.of("retention.ms", "5", "unclean.leader.election.enable", "true"),
