@@ -9,7 +9,7 @@ import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
-import io.tidemark.client.internal.Lag;
+import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.log.TopicPartition;
 import java.util.Collections;
 import java.util.Map;
@@ -59,7 +59,7 @@ class GroupLagTest extends ListenerCase {
     }
 
     @Test
-    void shouldFindTheLastRecordUnlessATransactionIsOpen() {
+    void shouldFindTheLastRecordThatWasNotAborted() {
         try (Producer shop =
                 client.producer(ProducerConfig.builder().transactionalId("shop").build())) {
             TransactionCase.commit(shop, "in", 0, "a", "b");
@@ -67,14 +67,15 @@ class GroupLagTest extends ListenerCase {
             shop.beginTransaction();
             TransactionCase.send(shop, "in", 0, "open");
 
-            assertEquals(Map.of(FIRST, 2L), search(0, 504));
-            assertEquals(Map.of(FIRST, 3L), search(3, 504));
-            assertEquals(Map.of(), search(0, 505));
+            shop.flush();
+
+            assertEquals(Map.of(FIRST, 2L), search(504));
+            assertEquals(Map.of(FIRST, 505L), search(505));
         }
     }
 
-    private Map<TopicPartition, Long> search(long from, long end) {
-        return Lag.recordEnds(client, Map.of(FIRST, new Lag.Range(from, end)), DEADLINE);
+    private Map<TopicPartition, Long> search(long highWatermark) {
+        return ((ClientAdmin) client.admin()).reader().recordEnds(Map.of(FIRST, highWatermark));
     }
 
     private static void abort(Producer shop, int records) {

@@ -2,15 +2,12 @@ package io.tidemark.broker.internal;
 
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
-import io.tidemark.client.internal.Lag;
 import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.client.internal.admin.ClusterReader;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.image.ClusterImage;
-import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Runner;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.agrona.concurrent.EpochClock;
@@ -102,7 +99,7 @@ public final class ClusterSampler {
         try {
             Client client = clients.get();
             try {
-                RecordEnds recordEnds = new RecordEnds(this::findRecordEnds, clock);
+                RecordEnds recordEnds = new RecordEnds(clock);
                 UsageSampler usage = new UsageSampler(clock);
                 do {
                     runner.step();
@@ -114,19 +111,6 @@ public final class ClusterSampler {
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        }
-    }
-
-    /** A client that has read a topic refreshes only such topics, whereas the sampler's own must see all. */
-    private Map<TopicPartition, Long> findRecordEnds(Map<TopicPartition, Lag.Range> ranges, Duration timeout) {
-        if (ranges.isEmpty()) {
-            return Map.of();
-        }
-        Client reader = clients.get();
-        try {
-            return Lag.recordEnds(reader, ranges, timeout);
-        } finally {
-            reader.close(Duration.ZERO);
         }
     }
 

@@ -89,7 +89,7 @@ final class SampleReader {
             partition.logStart = progress.logStart(id);
         });
         allOffsets.forEach(SampledOffsets::reportWaiting);
-        recordEnds.apply(consumed);
+        recordEnds.apply(consumed, cluster::recordEnds);
         groups.sort(Comparator.comparing(ClusterSample.Group::id));
         return new ClusterSample(
                 timeMs,

@@ -24,8 +24,9 @@ final class SampledOffsets extends AbstractList<ClusterSample.Offset> {
         long logStart;
         long highWatermark = ClusterSample.UNKNOWN;
         long recordEnd = ClusterSample.UNKNOWN;
-        private long lowestWaiting = Long.MAX_VALUE;
-        private long highestWaiting = -1;
+
+        /** Whether a group stays at an offset below the high watermark. */
+        boolean hasWaitingGroup;
 
         Partition(String topic, PartitionId id) {
             this.topic = topic;
@@ -34,24 +35,6 @@ final class SampledOffsets extends AbstractList<ClusterSample.Offset> {
 
         TopicPartition name() {
             return new TopicPartition(topic, id.partition());
-        }
-
-        /** Notes a group whose offset has not changed. */
-        void onWaiting(long committed) {
-            long position = Lag.position(committed, logStart);
-            if (position < highWatermark) {
-                lowestWaiting = Math.min(lowestWaiting, position);
-                highestWaiting = Math.max(highestWaiting, position);
-            }
-        }
-
-        long lowestWaiting() {
-            return lowestWaiting;
-        }
-
-        /** Returns -1 if no group waits below the high watermark. */
-        long highestWaiting() {
-            return highestWaiting;
         }
     }
 
@@ -76,12 +59,12 @@ final class SampledOffsets extends AbstractList<ClusterSample.Offset> {
         }
     }
 
-    /** Tells the partitions, once they have their high watermarks, where this group waits. */
+    /** Tells the partitions, once they have their high watermarks, whether this group waits. */
     void reportWaiting() {
         for (int i = 0; i < committed.length; i++) {
-            if (waitedMs[i] != MOVED) {
-                partitions[i].onWaiting(committed[i]);
-            }
+            Partition partition = partitions[i];
+            partition.hasWaitingGroup |=
+                    waitedMs[i] != MOVED && Lag.position(committed[i], partition.logStart) < partition.highWatermark;
         }
     }
 

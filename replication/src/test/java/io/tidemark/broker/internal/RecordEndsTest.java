@@ -4,14 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.client.internal.Lag;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.PartitionId;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -20,20 +19,23 @@ import org.junit.jupiter.api.Test;
 class RecordEndsTest {
     private static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
 
-    private final List<Lag.Range> searches = new ArrayList<>();
+    private final List<TopicPartition> searches = new ArrayList<>();
     private long nowNs;
     private long searchNs;
     private long recordEnd;
-    private final RecordEnds ends = new RecordEnds(this::search, () -> nowNs);
+    private final RecordEnds ends = new RecordEnds(() -> nowNs);
     private List<ClusterSample.Offset> last = List.of();
 
-    private Map<TopicPartition, Long> search(Map<TopicPartition, Lag.Range> ranges, Duration timeout) {
+    /** Finds nothing if {@link #recordEnd} is negative, as with a leader that is down. */
+    private Map<TopicPartition, Long> search(Map<TopicPartition, Long> highWatermarks) {
         Map<TopicPartition, Long> found = new HashMap<>();
-        ranges.forEach((name, range) -> {
-            searches.add(range);
+        for (TopicPartition name : highWatermarks.keySet()) {
+            searches.add(name);
             nowNs += searchNs;
-            found.put(name, Math.max(range.from(), recordEnd));
-        });
+            if (recordEnd >= 0) {
+                found.put(name, recordEnd);
+            }
+        }
         return found;
     }
 
@@ -43,7 +45,7 @@ class RecordEndsTest {
         SampledOffsets offsets = new SampledOffsets(Map.of(partition, committed), last, 10_000);
         partition.highWatermark = highWatermark;
         offsets.reportWaiting();
-        ends.apply(Map.of(ID, partition));
+        ends.apply(Map.of(ID, partition), this::search);
         last = offsets;
         return offsets.get(0).lag();
     }
@@ -68,17 +70,42 @@ class RecordEndsTest {
     }
 
     @Test
-    void shouldReadOnceForAGroupThatStaysBehindAGrowingLog() {
+    void shouldReadOnceForEachHighWatermark() {
         recordEnd = 14;
         assertEquals(4, sample(10, 15));
-        recordEnd = 29;
-        assertEquals(10, sample(10, 20));
-        assertEquals(20, sample(10, 30));
+        assertEquals(4, sample(10, 15));
         assertEquals(1, searches.size());
 
-        assertEquals(19, sample(10, 30));
+        recordEnd = 29;
         assertEquals(19, sample(10, 30));
         assertEquals(2, searches.size());
+    }
+
+    @Test
+    void shouldUseTheHighWatermarkUntilTheLeaderReplies() {
+        recordEnd = -1;
+        assertEquals(1, sample(10, 11));
+        assertEquals(ClusterSample.UNKNOWN, sample(10, ClusterSample.UNKNOWN));
+        recordEnd = 10;
+        assertEquals(0, sample(10, 11));
+        assertEquals(2, searches.size());
+    }
+
+    @Test
+    void shouldGiveEveryPartitionItsTurn() {
+        recordEnd = -1;
+        Map<PartitionId, SampledOffsets.Partition> partitions = new HashMap<>();
+        for (int number = 0; number < 257; number++) {
+            SampledOffsets.Partition partition =
+                    new SampledOffsets.Partition("t", new PartitionId(ID.topicId(), number));
+            partition.highWatermark = 1;
+            partition.hasWaitingGroup = true;
+            partitions.put(partition.id, partition);
+        }
+        ends.apply(partitions, this::search);
+        assertEquals(256, searches.size());
+        ends.apply(partitions, this::search);
+        assertEquals(257, Set.copyOf(searches).size());
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.tidemark.tools.group;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.Consumer;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A group's progress in all partitions of the topics that it reads. */
 record GroupReport(GroupDetails details, List<Row> rows, Map<TopicPartition, Long> waiting) {
-    private static final Duration SEARCH_TIMEOUT = Duration.ofSeconds(5);
+    private static final Duration COUNT_TIMEOUT = Duration.ofSeconds(5);
 
     /** The log is null while the partition has no leader. {@code recordEnd} is null unless a search has found it. */
     record Row(
@@ -56,7 +57,8 @@ record GroupReport(GroupDetails details, List<Row> rows, Map<TopicPartition, Lon
     }
 
     static GroupReport read(Client client, String groupId) {
-        GroupDetails details = ((ClientAdmin) client.admin()).describeGroupDetails(groupId);
+        ClientAdmin admin = (ClientAdmin) client.admin();
+        GroupDetails details = admin.describeGroupDetails(groupId);
         ConsumerGroupDescription group = details.description();
         Map<TopicPartition, String> owners = new HashMap<>();
         group.members().forEach(member -> member.assignment().forEach(name -> owners.put(name, member.memberId())));
@@ -69,8 +71,8 @@ record GroupReport(GroupDetails details, List<Row> rows, Map<TopicPartition, Lon
                 .collect(Collectors.toSet());
         List<TopicPartition> names = new ArrayList<>();
         Map<TopicPartition, OffsetRange> logs = new HashMap<>();
-        List<TopicDescription> described = client.admin().describeTopics();
-        ClusterDescription cluster = client.admin().describeCluster();
+        List<TopicDescription> described = admin.describeTopics();
+        ClusterDescription cluster = admin.describeCluster();
         try (Consumer consumer = client.consumer()) {
             for (TopicDescription topic : described) {
                 if (!topics.contains(topic.name())) {
@@ -84,7 +86,7 @@ record GroupReport(GroupDetails details, List<Row> rows, Map<TopicPartition, Lon
                 logs.putAll(OffsetRange.read(consumer, online));
             }
         }
-        Map<TopicPartition, Long> recordEnds = Lag.recordEnds(client, unread(group, logs.values()), SEARCH_TIMEOUT);
+        Map<TopicPartition, Long> recordEnds = admin.reader().recordEnds(unread(group, logs.values()));
         List<Row> rows = new ArrayList<>();
         for (TopicPartition name : names) {
             OffsetAndMetadata at = group.offsets().get(name);
@@ -97,34 +99,41 @@ record GroupReport(GroupDetails details, List<Row> rows, Map<TopicPartition, Lon
     /** Counts the records in the retry topics of listeners. The lag would include the markers of transactions. */
     private static Map<TopicPartition, Long> countWaiting(Client client, List<Row> rows) {
         Map<TopicPartition, Long> waiting = new HashMap<>();
-        long deadlineNs = Machine.nanoTime() + SEARCH_TIMEOUT.toNanos();
+        long deadlineNs = Machine.nanoTime() + COUNT_TIMEOUT.toNanos();
         for (Row row : rows) {
             Long lag = row.lag();
-            Long end = row.recordEnd();
             if (lag != null && RetryTopics.matches(row.name().topic())) {
-                BooleanSupplier isLate = () -> Machine.nanoTime() - deadlineNs > 0;
-                waiting.put(
-                        row.name(),
-                        end == null ? lag : WaitingRecords.count(client::consumer, row.name(), end - lag, end, isLate));
+                waiting.put(row.name(), count(client, row, lag, () -> Machine.nanoTime() - deadlineNs > 0));
             }
         }
         return waiting;
+    }
+
+    /** Returns the lag, which is an upper bound, if the records cannot be counted. */
+    private static long count(Client client, Row row, long lag, BooleanSupplier isLate) {
+        Long end = row.recordEnd();
+        try {
+            return end == null ? lag : WaitingRecords.count(client::consumer, row.name(), end - lag, end, isLate);
+        } catch (AuthorizationException mayOnlyDescribe) {
+            return lag;
+        }
     }
 
     private long totalWaiting() {
         return waiting.values().stream().mapToLong(Long::longValue).sum();
     }
 
-    private static Map<TopicPartition, Lag.Range> unread(ConsumerGroupDescription group, Collection<OffsetRange> logs) {
-        Map<TopicPartition, Lag.Range> ranges = new HashMap<>();
+    /** Returns the high watermarks that the group has not reached. */
+    private static Map<TopicPartition, Long> unread(ConsumerGroupDescription group, Collection<OffsetRange> logs) {
+        Map<TopicPartition, Long> ends = new HashMap<>();
         for (OffsetRange log : logs) {
             OffsetAndMetadata at = group.offsets().get(log.name());
             long position = Lag.position(at == null ? -1 : at.offset(), log.start());
             if (position < log.end()) {
-                ranges.put(log.name(), new Lag.Range(position, log.end()));
+                ends.put(log.name(), log.end());
             }
         }
-        return ranges;
+        return ends;
     }
 
     /** Returns null if the lag of a partition is unknown. */

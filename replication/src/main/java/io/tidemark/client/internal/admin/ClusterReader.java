@@ -48,10 +48,7 @@ public final class ClusterReader {
 
     private record Listed(String group, boolean isEmpty, CoordinatorRoute route) {}
 
-    /**
-     * Values under the keys of their partitions. Log start offsets of 0 are left out. Brokers of release 0.1
-     * report no replica lag.
-     */
+    /** Values under the keys of their partitions. Log start offsets of 0 are left out. */
     public record Progress<K>(Map<K, Long> logStarts, Map<K, Long> highWatermarks, Map<K, Long> replicaLags) {
         public long logStart(K partition) {
             return logStarts.getOrDefault(partition, 0L);
@@ -173,6 +170,16 @@ public final class ClusterReader {
     /** Looks up what is wanted of the partitions that have a name. */
     public <K> void read(RecordTimes<K> times, Function<K, @Nullable TopicPartition> names) {
         askAll(times.calls(names, context, deadlineNs())).forEach(times::onReply);
+    }
+
+    /** Returns the offset after the last record below each high watermark, where the leader finds it in time. */
+    public Map<TopicPartition, Long> recordEnds(Map<TopicPartition, Long> highWatermarks) {
+        final RecordTimes<TopicPartition> times = new RecordTimes<>();
+        highWatermarks.forEach(times::wantLast);
+        read(times, name -> name);
+        return highWatermarks.keySet().stream()
+                .filter(name -> times.recordEnd(name) != RecordTimes.NONE)
+                .collect(Collectors.toMap(name -> name, times::recordEnd));
     }
 
     private <K, T> Map<K, T> askAll(Map<K, ? extends Call<T>> calls) {
