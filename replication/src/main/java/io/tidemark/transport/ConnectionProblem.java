@@ -7,6 +7,7 @@ public enum ConnectionProblem {
     TOO_MANY_HANDSHAKES("closed the oldest connection without a handshake to make room for a new one"),
     HANDSHAKE_TIMEOUT("closed a connection without a handshake after socket.connection.setup.timeout.ms"),
     WRONG_PROTOCOL("closed a connection that does not use the Tidemark protocol"),
+    OLD_PEER("closed a connection, because the other side is too old"),
     TLS_REQUIRED("rejected a plaintext connection, because this broker requires TLS"),
     TLS_NOT_ENABLED("rejected a TLS connection, because this broker has no ssl.keystore.location"),
     INBOUND_TLS_FAILED("TLS failed on an accepted connection"),

@@ -10,6 +10,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.FrameDescriptor;
+import io.tidemark.wire.OldPeerException;
 import io.tidemark.wire.WireFormatException;
 import java.io.IOException;
 import java.util.function.Consumer;
@@ -461,6 +462,9 @@ final class NettyConnection implements RawConnection, FrameSink {
 
     /** Closes after a failure. The handler receives the first failure, unless a local close preceded it. */
     void closeFor(Throwable failure) {
+        if (isOutbound && failure instanceof OldPeerException) {
+            transport.report(ConnectionProblem.OLD_PEER, "peer=" + remoteAddress + ", cause=" + failure.getMessage());
+        }
         setCause(failure);
         closeChannel();
     }

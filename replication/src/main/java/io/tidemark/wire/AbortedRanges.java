@@ -3,8 +3,6 @@ package io.tidemark.wire;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
 import io.tidemark.wire.sbe.ConsumeReplyEncoder;
-import java.util.Comparator;
-import java.util.stream.IntStream;
 import org.agrona.MutableDirectBuffer;
 import org.jetbrains.annotations.ApiStatus;
 
@@ -30,22 +28,7 @@ public final class AbortedRanges {
             ranges.bytes.checkLimit(length);
             ranges.size = reply.getAborted(ranges.bytes.byteArray(), 0, length) / BYTES;
         }
-        for (int i = 1; i < ranges.size; i++) {
-            if (ranges.firstOffset(i) < ranges.firstOffset(i - 1)) {
-                // Release 0.4 lists them in the order of their markers.
-                return ranges.sorted();
-            }
-        }
         return ranges;
-    }
-
-    private AbortedRanges sorted() {
-        AbortedRanges sorted = new AbortedRanges();
-        IntStream.range(0, size)
-                .boxed()
-                .sorted(Comparator.comparingLong(this::firstOffset))
-                .forEachOrdered(i -> sorted.add(producerId(i), firstOffset(i), endOffset(i)));
-        return sorted;
     }
 
     public void encode(ConsumeReplyEncoder reply) {

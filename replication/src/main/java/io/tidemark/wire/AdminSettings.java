@@ -13,7 +13,7 @@ public final class AdminSettings {
 
     /**
      * In a metadata reply, the prefix of a key that lists offline partitions, as in {@code offline.0,2}. The value is
-     * their reason. Since schema version 3.
+     * their reason.
      */
     public static final String OFFLINE_PREFIX = "offline.";
 
@@ -37,10 +37,10 @@ public final class AdminSettings {
     /** The client for which a broker forwards the command, and whose rights apply. */
     public static final String PRINCIPAL = "forwarded.principal";
 
-    /** The only setting of a creation by use. Since schema version 2. */
+    /** The only setting of a creation by use. */
     public static final String BY_USE = "by.use";
 
-    /** The only setting of a report that a creation was rejected, which creates nothing. Since schema version 2. */
+    /** The only setting of a report that a creation was rejected, which creates nothing. */
     public static final String REJECTED = "rejected";
 
     /** Starts a counter's name in a DescribeBroker reply. The rest is a problem for the health check. */

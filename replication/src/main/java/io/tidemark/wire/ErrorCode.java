@@ -163,17 +163,4 @@ public enum ErrorCode {
     public static ErrorCode of(short code) {
         return code >= 0 && code < CODES.length ? CODES[code] : INTERNAL;
     }
-
-    /** Returns this code, or a general one if the peer's schema version lacks it. */
-    public ErrorCode forPeer(int schemaVersion) {
-        if (code >= TOO_FEW_BROKERS.code) {
-            // Older peers would repeat the request until it times out, and then report an unknown outcome.
-            return schemaVersion >= (code < STALE_MEMBER_EPOCH.code ? 3 : 5) ? this : INVALID_REQUEST;
-        }
-        int sinceVersion = code <= RECORDS_LOST.code ? 0 : code <= AUTHORIZATION_FAILED.code ? 1 : 2;
-        if (schemaVersion >= sinceVersion) {
-            return this;
-        }
-        return retriable ? REQUEST_TIMED_OUT : INVALID_REQUEST;
-    }
 }

@@ -100,8 +100,7 @@ public record GroupReply(
 
     /** Returns whether the coordinator assigns in a described group. The subscriptions then have the targets. */
     public boolean hasMemberDetails() {
-        // Release 0.7 sends no mark.
-        return memberId.equals(MEMBER_DETAILS) || group().usesConsumerProtocol();
+        return memberId.equals(MEMBER_DETAILS);
     }
 
     /** Returns the transaction of a successful Init, Verify or DescribeTransaction. */

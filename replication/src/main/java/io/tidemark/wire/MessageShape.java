@@ -37,6 +37,7 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
      * version may have trailing data.
      *
      * @throws WireFormatException naming the invalid message and field
+     * @throws OldPeerException if its version is no longer supported
      */
     static void check(int expectedTemplateId, DirectBuffer buffer, int index, int length) {
         MessageShape shape = all().get(expectedTemplateId - 1);
@@ -49,6 +50,9 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
         int version = unsignedShort(buffer, index + 6);
         shape.checkValue("schemaId", schemaId, SCHEMA_ID);
         shape.checkValue("templateId", templateId, expectedTemplateId);
+        if (version < Schema.OLDEST_VERSION) {
+            throw new OldPeerException(version);
+        }
         boolean isLater = version > SCHEMA_VERSION;
         if (version < SCHEMA_VERSION) {
             if (!Schema.hasMessage(version, templateId)) {

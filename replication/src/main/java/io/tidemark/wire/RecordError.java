@@ -14,9 +14,6 @@ import org.jetbrains.annotations.ApiStatus;
  */
 @ApiStatus.Internal
 public record RecordError(int index, String message) {
-    /** The schema version from which a peer gets the list. */
-    public static final int SINCE_VERSION = 3;
-
     /**
      * The message for a missing key, by which a producer tells it from an invalid timestamp in the same batch. Released
      * clients compare this text, so it is part of the protocol.

@@ -9,7 +9,7 @@ import org.jetbrains.annotations.ApiStatus;
 
 /**
  * What only a replica's broker knows about a range of its offsets. Each notice is a counter in the DescribeBroker
- * reply, named {@code KIND:TOPIC:PARTITION:FROM}, whose value is the end of the range. Since schema version 6.
+ * reply, named {@code KIND:TOPIC:PARTITION:FROM}, whose value is the end of the range.
  */
 @ApiStatus.Internal
 public record ReplicaNotice(Kind kind, int broker, String topic, int partition, long fromOffset, long toOffset) {

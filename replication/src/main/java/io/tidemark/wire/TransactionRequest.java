@@ -75,7 +75,7 @@ public sealed interface TransactionRequest extends GroupRequest {
     /**
      * Lists the ids in one partition of the groups topic.
      *
-     * @param onlyOpen lists only the open transactions, in one reply; release 0.4 ignores it
+     * @param onlyOpen lists only the open transactions, in one reply
      * @param page {@link #FIRST_PAGE}, {@link GroupReply#nextPage} of the previous reply, or {@link #NO_PAGE}
      */
     record ListTransactions(int groupsPartition, boolean onlyOpen, long page) implements TransactionRequest {

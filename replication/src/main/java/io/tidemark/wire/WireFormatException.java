@@ -7,7 +7,7 @@ import org.jetbrains.annotations.ApiStatus;
  * the connection is closed; nothing else is affected.
  */
 @ApiStatus.Internal
-public final class WireFormatException extends RuntimeException {
+public class WireFormatException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     public WireFormatException(String text) {

@@ -5,19 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.fetch.FetchConfig;
-import io.tidemark.log.memory.Buffers;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.context.LaneLimits;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.sbe.FetchReplyDecoder;
-import io.tidemark.wire.sbe.FetchRequestDecoder;
-import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -241,30 +237,6 @@ class LaneBarrierTest extends LaneFixture {
         assertEquals(
                 ErrorCode.COORDINATION_LOST, client.reply(ask(client, alone)).code());
         assertEnd(0, client, ask(client, replicated));
-    }
-
-    @Test
-    void shouldRejectRequestsWhileAMemberIsOfAnEarlierRelease() {
-        PartitionId pid = three();
-        cluster.network.intercept(
-                sent -> sent.templateId() == FetchRequestDecoder.TEMPLATE_ID ? inVersion1(sent) : sent);
-        commit(client, pid, "a");
-        assertEquals(
-                ErrorCode.UNSUPPORTED_VERSION, client.reply(ask(client, pid)).code());
-    }
-
-    /** Cuts the later fields from the request's only partition, and the last group. */
-    private static FakeNetwork.Sent inVersion1(FakeNetwork.Sent request) {
-        byte[] current = request.header();
-        int groupAt = MessageHeaderEncoder.ENCODED_LENGTH + FetchRequestDecoder.BLOCK_LENGTH;
-        int entryLength = FetchRequestDecoder.PartitionsDecoder.hasReadersEncodingOffset();
-        int entryEnd = groupAt + 4 + entryLength;
-        MutableDirectBuffer old = Buffers.wrap(new byte[entryEnd + 4]);
-        old.putBytes(0, current, 0, entryEnd);
-        old.putBytes(entryEnd, current, groupAt + 4 + FetchRequestDecoder.PartitionsDecoder.sbeBlockLength(), 4);
-        old.putByte(groupAt, (byte) entryLength);
-        new MessageHeaderEncoder().wrap(old, 0).version(1);
-        return new FakeNetwork.Sent(old.byteArray(), request.payload());
     }
 
     @Test

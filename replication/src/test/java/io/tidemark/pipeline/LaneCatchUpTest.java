@@ -12,9 +12,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.pipeline.context.LaneLimits;
 import io.tidemark.pipeline.event.AcksCode;
 import io.tidemark.wire.MessageReader;
-import io.tidemark.wire.sbe.FetchReplyDecoder;
 import io.tidemark.wire.sbe.FetchRequestDecoder;
-import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -24,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -152,27 +149,6 @@ class LaneCatchUpTest {
         PartitionId pid = fallBehind(Durability.REPLICATED, 10);
         onFetchAhead = () -> cluster.node(1).log(pid).deleteRecordsBefore(3);
         assertEquals("0 2 2>4 4 4>6 6>8 10", catchUp());
-    }
-
-    @Test
-    void shouldNotFetchAheadFromALeaderOfAnEarlierRelease() {
-        fallBehind(Durability.REPLICATED, 10);
-        onData = LaneCatchUpTest::inVersion3;
-        assertEquals("0 2 4 6 8 10", catchUp());
-        assertCaughtUp();
-    }
-
-    /** Cuts the later fields from the reply's only partition. */
-    private static FakeNetwork.Sent inVersion3(FakeNetwork.Sent reply) {
-        int groupAt = MessageHeaderEncoder.ENCODED_LENGTH + FetchReplyDecoder.BLOCK_LENGTH;
-        int entryLength = FetchReplyDecoder.PartitionsDecoder.removedBelowEncodingOffset() + Long.BYTES;
-        int entryEnd = groupAt + 4 + entryLength;
-        MutableDirectBuffer old = Buffers.wrap(new byte[entryEnd + 4]);
-        old.putBytes(0, reply.header(), 0, entryEnd);
-        old.putBytes(entryEnd, reply.header(), reply.header().length - 4, 4);
-        old.putByte(groupAt, (byte) entryLength);
-        new MessageHeaderEncoder().wrap(old, 0).version(3);
-        return new FakeNetwork.Sent(old.byteArray(), reply.payload());
     }
 
     private PartitionId fallBehind(Durability durability, int records) {

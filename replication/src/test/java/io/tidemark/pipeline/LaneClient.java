@@ -20,7 +20,6 @@ import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
 import io.tidemark.wire.Role;
-import io.tidemark.wire.Schema;
 import io.tidemark.wire.sbe.AdminReplyDecoder;
 import io.tidemark.wire.sbe.BarrierReplyDecoder;
 import io.tidemark.wire.sbe.ConsumeReplyDecoder;
@@ -49,8 +48,6 @@ final class LaneClient implements ConnectionHandler {
             List<String> values,
             List<Long> offsets) {}
 
-    private static final int SCHEMA_VERSION_INDEX = 6;
-
     final Transport transport;
     final Map<Long, Reply> replies = new HashMap<>();
     final List<Long> order = new ArrayList<>();
@@ -63,9 +60,6 @@ final class LaneClient implements ConnectionHandler {
 
     @Nullable
     ErrorCode helloCode;
-
-    /** The schema version that the Hello names. */
-    int schemaVersion = Schema.VERSION;
 
     boolean closed;
     private long correlationId;
@@ -241,7 +235,6 @@ final class LaneClient implements ConnectionHandler {
                 .incarnation(role == Role.FOLLOWER ? 1 : -1)
                 .controllerEpoch(-1)
                 .clusterId(clusterId);
-        writer.buffer().putShort(SCHEMA_VERSION_INDEX, (short) schemaVersion, FrameDescriptor.BYTE_ORDER);
         opened.send(writer.buffer(), 0, writer.length());
         opened.flush();
     }

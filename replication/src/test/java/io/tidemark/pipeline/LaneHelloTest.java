@@ -4,9 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.log.BatchBuilder;
-import io.tidemark.partition.PartitionId;
-import io.tidemark.partition.TransactionTable;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
@@ -64,47 +61,6 @@ class LaneHelloTest {
         assertEquals(ErrorCode.WRONG_CLUSTER, handshake(Role.CLIENT, VERSION, 0, "another").helloCode);
         assertEquals(ErrorCode.WRONG_CLUSTER, handshake(Role.FOLLOWER, VERSION, 0, "").helloCode);
         assertEquals(ErrorCode.INVALID_REQUEST, handshake(Role.FOLLOWER, VERSION, 1, id).helloCode);
-    }
-
-    @Test
-    void shouldRejectAFollowerOfRelease03OnceALogHasATransaction() {
-        PartitionId pid = cluster.create(0, 1, 1);
-        LaneClient connected = handshakeOfRelease03(Role.FOLLOWER);
-        assertEquals(ErrorCode.NONE, connected.helloCode);
-
-        BatchBuilder batch = new BatchBuilder(256).transactional(true);
-        batch.append(1, null, new byte[1]);
-        int length = batch.build(TransactionTable.PRODUCER_ID_MIN, (short) 0, 0);
-        cluster.node(1)
-                .log(pid)
-                .append(batch.buffer(), 0, length, cluster.state(pid).leaderEpoch());
-
-        MessageWriter writer = new MessageWriter();
-        var fetch = writer.fetchRequest()
-                .correlationId(1)
-                .brokerId(99)
-                .incarnation(1)
-                .sessionSequence(0)
-                .maxWaitMs(0)
-                .maxBytes(1024);
-        fetch.partitionsCount(0);
-        fetch.forgottenCount(0);
-        fetch.confirmedCount(0);
-        connected.connection().send(writer.buffer(), 0, writer.length());
-        connected.connection().flush();
-        cluster.run();
-        assertTrue(connected.closed);
-        assertEquals(ErrorCode.UNSUPPORTED_VERSION, handshakeOfRelease03(Role.FOLLOWER).helloCode);
-        assertEquals(ErrorCode.NONE, handshakeOfRelease03(Role.CLIENT).helloCode);
-        assertEquals(ErrorCode.NONE, handshake(Role.FOLLOWER, VERSION, 0, LaneCluster.CLUSTER_ID).helloCode);
-    }
-
-    private LaneClient handshakeOfRelease03(Role role) {
-        LaneClient client = cluster.client().hello(role, VERSION, 0, LaneCluster.CLUSTER_ID);
-        client.schemaVersion = 2;
-        client.connect("node1", cluster.node(1).transport().port());
-        cluster.run();
-        return client;
     }
 
     @Test

@@ -7,9 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.ConsumerConfig;
-import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerConfig;
-import io.tidemark.client.internal.admin.AdminRequests;
 import io.tidemark.image.TopicConfig;
 import java.time.Duration;
 import java.util.Map;
@@ -95,17 +93,6 @@ final class UnitTest {
         assertEquals(2 << 20, ConsumerConfig.from(given).fetchMaxBytes());
         assertRejected("batch.size=4GiB", () -> ProducerConfig.from(properties("batch.size=4GiB")));
         assertRejected("linger.ms=1M", () -> ProducerConfig.from(properties("linger.ms=1M")));
-    }
-
-    @Test
-    void shouldSendPlainNumbersForOlderBrokers() {
-        NewTopic topic = NewTopic.builder("t").setting("retention.ms", "1s").build();
-
-        assertEquals("1000", AdminRequests.createTopic(topic, 1).settings().get("retention.ms"));
-        assertEquals(
-                Map.of("retention.bytes", "1024", "segment.ms", ""),
-                AdminRequests.alterTopic("t", Map.of("retention.bytes", "1KiB", "segment.ms", ""), 1)
-                        .settings());
     }
 
     private static void assertRejected(String expected, Executable call) {

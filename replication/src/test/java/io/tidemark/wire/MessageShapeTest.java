@@ -55,7 +55,7 @@ class MessageShapeTest {
 
     @Test
     void shouldHaveTheShapesOfTheSchema() throws Exception {
-        for (int version = 0; version <= Schema.VERSION; version++) {
+        for (int version = Schema.OLDEST_VERSION; version <= Schema.VERSION; version++) {
             assertEquals(parseSchema(version), Schema.messages(version), "version=" + version);
         }
     }
@@ -63,7 +63,7 @@ class MessageShapeTest {
     // An older reader walks its own layout, so it must find its groups and data where it expects them.
     @Test
     void shouldAddOnlyWhatOlderReadersCanSkip() {
-        for (int version = 0; version < Schema.VERSION; version++) {
+        for (int version = Schema.OLDEST_VERSION; version < Schema.VERSION; version++) {
             List<MessageShape> older = Schema.messages(version);
             for (int i = 0; i < older.size(); i++) {
                 assertExtends(older.get(i), MessageShape.all().get(i), false);
@@ -86,17 +86,10 @@ class MessageShapeTest {
     }
 
     @Test
-    void shouldSendOnlyKnownCodesToVersion0() {
-        MessageWriter writer = new MessageWriter();
-        for (short code = 0; code < 100; code++) {
-            writer.offsetsReply().correlationId(7).code(code);
-            DirectBuffer sent = ReplyCodes.forPeer(0, writer.buffer(), 0, writer.length());
-            short read =
-                    new MessageReader().offsetsReply(sent, 0, writer.length()).code();
-            assertTrue(code <= 31 ? read == code : read > 0 && read <= 31, "code=" + code);
-            boolean isRetriable = ErrorCode.of(code).retriable() && code < ErrorCode.TOO_FEW_BROKERS.code();
-            assertEquals(isRetriable, ErrorCode.of(read).retriable());
-        }
+    void shouldLeaveWhatALaterVersionAddsOutOfAShape() {
+        Schema.Layout layout =
+                new Schema.Layout(7, "M").fields(8).since(8).fields(4).data("added");
+        assertEquals(new MessageShape("M", 8, List.of(), List.of()), layout.build());
     }
 
     private static List<MessageShape> parseSchema(int version) throws Exception {
@@ -139,7 +132,7 @@ class MessageShapeTest {
     }
 
     private int putMessage(int templateId, SplittableRandom random) {
-        int version = random.nextInt(Schema.VERSION + 1);
+        int version = random.nextInt(Schema.OLDEST_VERSION, Schema.VERSION + 1);
         return putMessage(templateId, Schema.hasMessage(version, templateId) ? version : Schema.VERSION, random);
     }
 
@@ -250,6 +243,8 @@ class MessageShapeTest {
                 int end = decodeToTheEnd(templateId, exact, 0, cut);
                 boolean isLater = FrameDescriptor.schemaVersion(exact, 0) > Schema.VERSION;
                 assertTrue(end == cut || (isLater && end < cut), "seed=" + seed);
+            } catch (OldPeerException e) {
+                assertTrue(FrameDescriptor.schemaVersion(exact, 0) < Schema.OLDEST_VERSION, "seed=" + seed);
             } catch (WireFormatException e) {
                 rejected++;
                 String name = MessageShape.all().get(templateId - 1).name();

@@ -208,7 +208,6 @@ class TopicRecordRulesTest {
                     producer.appendIf(topic, 0, AppendCondition.atOffset(1), List.of(late)));
             assertEquals(1, producer.send(topic, KEY, KEY).join().offset());
         }
-        assertEquals(ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_TIMESTAMP.forPeer(1));
 
         alter("message.timestamp.type", "LogAppendTime");
         KafkaFixture.await("the append time", () -> write(timed(0)).logAppendTimeMs() >= now);

@@ -154,6 +154,7 @@ public final class TidemarkClient implements Client {
         } catch (TidemarkException e) {
             if (e instanceof ClientClosedException
                     || e instanceof AuthenticationException
+                    || e.reason() == ErrorCode.UNSUPPORTED_VERSION
                     || e.getCause() instanceof InterruptedException) {
                 throw e;
             }

@@ -8,6 +8,7 @@ import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.OldPeerException;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -47,6 +48,7 @@ public final class RegistrationProbe extends ProbeHandler {
 
     @Override
     public void onClosed(Connection connection, @Nullable Throwable cause) {
-        isServing.complete(false);
+        // The reply of a release before 0.9 cannot be read, so it may come from the target.
+        isServing.complete(cause instanceof OldPeerException);
     }
 }

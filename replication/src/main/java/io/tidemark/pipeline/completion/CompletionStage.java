@@ -18,7 +18,6 @@ import io.tidemark.pipeline.state.PendingReplies;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageWriter;
-import io.tidemark.wire.RecordError;
 import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import io.tidemark.wire.sbe.OffsetsReplyEncoder;
 import java.util.ArrayList;
@@ -163,9 +162,7 @@ public final class CompletionStage {
         }
         event.markReplied();
         byte[] recordErrors = event.appendResult.recordErrors();
-        if (event.type() == EventType.PRODUCE
-                && recordErrors != null
-                && (source.connection().isInProcess() || source.peerVersion() >= RecordError.SINCE_VERSION)) {
+        if (event.type() == EventType.PRODUCE && recordErrors != null) {
             encodeProduce(event.correlationId(), code, -1, -1, message);
             source.connection()
                     .send(writer.buffer(), 0, writer.length(), Buffers.wrap(recordErrors), 0, recordErrors.length);

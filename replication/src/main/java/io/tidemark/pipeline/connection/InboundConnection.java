@@ -11,7 +11,6 @@ import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.ReplyMemory;
 import io.tidemark.wire.FrameDescriptor;
-import io.tidemark.wire.ReplyCodes;
 import io.tidemark.wire.Role;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +76,6 @@ public final class InboundConnection implements ConnectionHandler, ServiceClient
     private long incarnation = -1;
     private @Nullable FetchSession session;
     private @Nullable Authorization authorization;
-    private int peerVersion;
     private int requests;
     private int reads;
     private int pauses;
@@ -150,14 +148,6 @@ public final class InboundConnection implements ConnectionHandler, ServiceClient
         session = newSession;
     }
 
-    public int peerVersion() {
-        return peerVersion;
-    }
-
-    public void peerVersion(int version) {
-        peerVersion = version;
-    }
-
     public void restrict(Authorization checks) {
         authorization = checks;
     }
@@ -208,7 +198,7 @@ public final class InboundConnection implements ConnectionHandler, ServiceClient
                 closeAfterReply();
                 return;
             }
-            connection.send(ReplyCodes.forPeer(peerVersion, header, index, length), index, length);
+            connection.send(header, index, length);
             onSent();
         }
     }

@@ -44,9 +44,13 @@ final class Authentication {
                     .report(
                             ConnectionProblem.LOGIN_FAILED,
                             (login == null ? "" : ", user=" + login.loggableUser()) + ", cause=" + reason);
-            reply(source, request.correlationId(), ErrorCode.AUTHENTICATION_FAILED, new byte[0], reason);
-            source.closeAfterReply();
+            reject(source, request.correlationId(), ErrorCode.AUTHENTICATION_FAILED, reason);
         }
+    }
+
+    void reject(InboundConnection source, long correlationId, ErrorCode code, String reason) {
+        reply(source, correlationId, code, new byte[0], reason);
+        source.closeAfterReply();
     }
 
     private byte[] respond(InboundConnection source, LoginRequestDecoder request) throws ScramException {

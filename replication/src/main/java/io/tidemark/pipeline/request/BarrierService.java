@@ -178,11 +178,6 @@ public final class BarrierService {
             finishOldest(entry, ErrorCode.COORDINATION_LOST, "");
         } else if (missing == null && leader.highWatermark() >= request.endOffset) {
             finishOldest(entry, ErrorCode.NONE, "");
-        } else if (missing != null && BarrierRounds.isTooOld(entry.partition, missing)) {
-            finishOldest(
-                    entry,
-                    ErrorCode.UNSUPPORTED_VERSION,
-                    "an in-sync replica needs a newer broker: brokerId=" + missing.broker() + "; upgrade the broker");
         } else if (nowNs - request.sinceNs < WAIT_MAX_NS) {
             return false;
         } else if (missing == null) {

@@ -3,7 +3,6 @@ package io.tidemark.pipeline.request;
 import io.tidemark.fetch.FetchService;
 import io.tidemark.fetch.FetchSession;
 import io.tidemark.fetch.PartitionMap;
-import io.tidemark.log.LogFeature;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.connection.ConnectionHandoff;
 import io.tidemark.pipeline.connection.InboundConnection;
@@ -14,13 +13,14 @@ import io.tidemark.pipeline.state.LanePartition;
 import io.tidemark.security.Principal;
 import io.tidemark.security.internal.AccessControl;
 import io.tidemark.security.internal.Caller;
+import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.OldPeerException;
 import io.tidemark.wire.Role;
-import io.tidemark.wire.TransactionRequest;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.HelloDecoder;
 import io.tidemark.wire.sbe.LoginRequestDecoder;
@@ -64,18 +64,31 @@ public final class Handshakes {
 
     /** Begins the event if a follower's Hello proves that an earlier process is dead. */
     void onFrame(InboundConnection source, Frame frame, ReplicationEvent event) {
-        switch (frame.templateId()) {
-            case LoginRequestDecoder.TEMPLATE_ID -> authentication.onLogin(source, frame);
-            case HelloDecoder.TEMPLATE_ID -> onHello(source, frame, event);
-            default ->
-                throw new WireFormatException(
-                        "the first message of a connection must be a Hello: templateId=" + frame.templateId());
+        try {
+            switch (frame.templateId()) {
+                case LoginRequestDecoder.TEMPLATE_ID -> authentication.onLogin(source, frame);
+                case HelloDecoder.TEMPLATE_ID -> onHello(source, frame, event);
+                default ->
+                    throw new WireFormatException(
+                            "the first message of a connection must be a Hello: templateId=" + frame.templateId());
+            }
+        } catch (OldPeerException e) {
+            rejectOldPeer(source, frame, String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Every release skips the later fields of the reply, and so can show its message. */
+    private void rejectOldPeer(InboundConnection source, Frame frame, String reason) {
+        source.connection().report(ConnectionProblem.OLD_PEER, ", cause=" + reason);
+        if (frame.templateId() == HelloDecoder.TEMPLATE_ID) {
+            replyToHello(source, ErrorCode.UNSUPPORTED_VERSION, reason);
+        } else {
+            authentication.reject(source, 0, ErrorCode.UNSUPPORTED_VERSION, reason);
         }
     }
 
     private void onHello(InboundConnection source, Frame frame, ReplicationEvent event) {
         HelloDecoder hello = reader.hello(frame.buffer(), frame.headerIndex(), frame.headerLength());
-        source.peerVersion(hello.actingVersion());
         Role role = Role.of(hello.role());
         int version = hello.protocolVersion();
         int laneIndex = hello.lane();
@@ -116,11 +129,6 @@ public final class Handshakes {
             message = (isLane ? "the lane is not running: lane=" : "no such lane: lane=") + laneIndex + ", lanes="
                     + context.handoff().lanes() + ", brokerId="
                     + context.config().brokerId();
-        } else if (role == Role.FOLLOWER && lacksTransactions(source)) {
-            code = ErrorCode.UNSUPPORTED_VERSION;
-            message = "the leader's data uses a feature that the follower's release does not know: feature="
-                    + LogFeature.TRANSACTIONS.label() + ", follower=" + broker + "; upgrade the follower to release "
-                    + LogFeature.TRANSACTIONS.since() + " or a later one";
         } else if (role == Role.FOLLOWER && lane.fenceCause() != null) {
             code = ErrorCode.INTERNAL;
             message = code.text();
@@ -152,13 +160,6 @@ public final class Handshakes {
             event.begin(EventType.PEER_DEAD, null);
             event.command.fillPeerDead(new Replica(broker, incarnation - 1));
         }
-    }
-
-    /** Such a follower could later lead the partition, and would show aborted records and forget open transactions. */
-    boolean lacksTransactions(InboundConnection follower) {
-        // All logs of a broker are in one data directory.
-        LanePartition any = follower.peerVersion() < TransactionRequest.SINCE_VERSION ? partitions.any() : null;
-        return any != null && any.log.producers().areTransactionsUsed();
     }
 
     /** Rejects a Hello without the required authentication, or with a role that its principal may not have. */
@@ -195,7 +196,6 @@ public final class Handshakes {
 
     /** Even a rejection names this incarnation, because a probe treats any other as evidence of an exit. */
     private void replyToHello(InboundConnection source, ErrorCode code, String message) {
-
         writer.helloReply()
                 .code(code.code())
                 .brokerId(context.config().brokerId())

@@ -32,7 +32,7 @@ final class MetadataReplies {
     static void encode(
             MessageWriter writer, MetadataRequestDecoder request, ClusterImage image, @Nullable Caller caller) {
         MetadataReplyEncoder reply = writer.metadataReply();
-        // Clients of every version then discard the reply, and ask the next broker.
+        // Clients then discard the reply, and ask the next broker.
         ErrorCode code = image.isLoading() ? ErrorCode.BACK_PRESSURE : ErrorCode.NONE;
         reply.correlationId(request.correlationId())
                 .code(code.code())
@@ -58,9 +58,8 @@ final class MetadataReplies {
         boolean isListing = names.isEmpty();
         if (isListing) {
             for (TopicState topic : image.topics()) {
-                // Clients of version 0 would list the internal topic as a user topic. Later clients need to know
-                // that it exists, to list groups, so they get at least its name.
-                if (topic.isInternal() ? request.actingVersion() > 0 : isVisible(caller, topic.name(), false)) {
+                // Clients need to know that the internal topic exists, to list groups, so they get at least its name.
+                if (topic.isInternal() || isVisible(caller, topic.name(), false)) {
                     names.add(topic.name());
                 }
             }
@@ -69,24 +68,16 @@ final class MetadataReplies {
         for (String name : names) {
             TopicState topic = image.topic(name).orElse(null);
             if (isVisible(caller, name, !isListing && topic != null)) {
-                encode(topics.next(), name, topic, image, request.actingVersion());
+                encode(topics.next(), name, topic, image);
             } else {
-                // Clients of version 0 would retry any other code until they time out.
-                encodeFailure(
-                        topics.next(),
-                        name,
-                        request.actingVersion() > 0 ? ErrorCode.AUTHORIZATION_FAILED : ErrorCode.UNKNOWN_TOPIC);
+                encodeFailure(topics.next(), name, ErrorCode.AUTHORIZATION_FAILED);
             }
         }
         reply.clusterId(image.clusterId());
     }
 
     private static void encode(
-            MetadataReplyEncoder.TopicsEncoder topics,
-            String name,
-            @Nullable TopicState topic,
-            ClusterImage image,
-            int version) {
+            MetadataReplyEncoder.TopicsEncoder topics, String name, @Nullable TopicState topic, ClusterImage image) {
         if (topic == null) {
             ErrorCode code = image.mayLackTopics() ? ErrorCode.COORDINATION_LOST : ErrorCode.UNKNOWN_TOPIC;
             encodeFailure(topics, name, code);
@@ -111,12 +102,11 @@ final class MetadataReplies {
             encode(partitions.next(), number, state);
         }
         Map<String, String> config = topic.config().toMap();
-        // Older clients would report the entry as a setting of the topic.
-        if (isGrowing && version > 1) {
+        if (isGrowing) {
             config = new TreeMap<>(config);
             config.put(AdminSettings.REPLICATION_FACTOR, Integer.toString(GrowthScope.REPLICAS));
         }
-        if (version > 2 && !image.offlineReasons().isEmpty()) {
+        if (!image.offlineReasons().isEmpty()) {
             config = withOfflineReasons(config, ids, image);
         }
         MetadataReplyEncoder.TopicsEncoder.SettingsEncoder settings = topics.settingsCount(config.size());

@@ -234,11 +234,6 @@ public final class RequestDispatcher {
         if (source.session() == null) {
             throw new WireFormatException("only a follower may fetch: role=" + source.role());
         }
-        if (handshakes.lacksTransactions(source)) {
-            // It connected before the first transaction. The reply to its next Hello gives the reason.
-            source.closeAfterReply();
-            return;
-        }
         FetchRequestDecoder request = reader.fetchRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
         for (FetchRequestDecoder.PartitionsDecoder entry : request.partitions()) {
             if (entry.partition() < 0) {

@@ -491,7 +491,7 @@ public final class FakeCluster implements AutoCloseable {
                     .logStartOffset(partition == null ? -1 : partition.logStart)
                     .lostFrom(-1)
                     .lostAfterEpoch(-1)
-                    .safeBelow(-1)
+                    .safeBelow(0)
                     .removedBelow(-1)
                     .lastStableOffset(end)
                     .message("")
@@ -518,7 +518,7 @@ public final class FakeCluster implements AutoCloseable {
                     .foundOffset(-1)
                     .foundTimestamp(-1)
                     .foundEpoch(-1)
-                    .lastStableOffset(-1)
+                    .lastStableOffset(partition == null ? -1 : partition.end)
                     .leaderEpoch(partition == null ? -1 : partition.leaderEpoch);
             connection.send(writer.buffer(), 0, writer.length());
         }

@@ -4,7 +4,6 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.controller.DrainBroker;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicKey;
-import io.tidemark.text.Unit;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminSettings;
@@ -65,7 +64,6 @@ public final class AdminRequests {
             settings.put(AdminSettings.PLACEMENT, topic.placement().name());
         }
         warnOfIgnored(settings);
-        settings.replaceAll(AdminRequests::withoutUnit);
         return new AdminCommand(
                 AdminOperation.CREATE_TOPIC.code(), timeoutMs, topic.name(), settings, targets(topic.assignment(), 0));
     }
@@ -100,18 +98,7 @@ public final class AdminRequests {
 
     public static AdminCommand alterTopic(String topic, Map<String, String> changes, int timeoutMs) {
         warnOfIgnored(changes);
-        final Map<String, String> plain = new TreeMap<>(changes);
-        plain.replaceAll(AdminRequests::withoutUnit);
-        return new AdminCommand(AdminOperation.ALTER_TOPIC.code(), timeoutMs, topic, plain, List.of());
-    }
-
-    /** Brokers of versions 0 and 1 accept only plain numbers. The controller reports an invalid value. */
-    private static String withoutUnit(String name, String text) {
-        try {
-            return Unit.toPlain(name.strip(), text.strip());
-        } catch (IllegalArgumentException invalid) {
-            return text;
-        }
+        return new AdminCommand(AdminOperation.ALTER_TOPIC.code(), timeoutMs, topic, new TreeMap<>(changes), List.of());
     }
 
     private static void warnOfIgnored(Map<String, String> settings) {

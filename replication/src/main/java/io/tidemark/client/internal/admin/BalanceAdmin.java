@@ -21,7 +21,6 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -196,63 +195,37 @@ final class BalanceAdmin {
             return plan;
         }
         begin.run();
-        final OptionalLong rate = options.throttle();
-        final Runnable restore = rate.isPresent() ? setThrottle(rate.getAsLong()) : this::restoreThrottle;
+        options.throttle().ifPresent(this::setThrottle);
         final MoveProgress result;
         try {
             result = run.complete();
         } catch (TidemarkException failure) {
             if (!run.hasStartedMoves() || failure instanceof UnknownTopicException) {
                 try {
-                    restore.run();
+                    restoreThrottle();
                 } catch (TidemarkException another) {
                     failure.addSuppressed(another);
                 }
             }
             throw failure;
         }
-        restore.run();
+        restoreThrottle();
         return result;
     }
 
-    /** Returns what restores the previous throttle. The controller saves that, unless it is of an earlier release. */
-    private Runnable setThrottle(long rate) {
-        try {
-            admin.throttle(
-                    "setting",
-                    Map.of(AdminSettings.THROTTLE_BYTES, Long.toString(rate), AdminSettings.TEMPORARY, "true"));
-            return this::restoreThrottle;
-        } catch (TidemarkException failure) {
-            ignoreOlderController(failure);
-            final OptionalLong before = admin.replicationThrottle();
-            admin.setReplicationThrottle(rate);
-            return () -> before.ifPresentOrElse(admin::setReplicationThrottle, admin::clearReplicationThrottle);
-        }
+    /** The controller saves the previous throttle. */
+    private void setThrottle(long rate) {
+        admin.throttle(
+                "setting", Map.of(AdminSettings.THROTTLE_BYTES, Long.toString(rate), AdminSettings.TEMPORARY, "true"));
     }
 
     /** Also ends the temporary throttle of an interrupted run. */
     private void restoreThrottle() {
-        try {
-            admin.throttle("restoring", Map.of(AdminSettings.THROTTLE_BYTES, "", AdminSettings.TEMPORARY, "true"));
-        } catch (TidemarkException failure) {
-            ignoreOlderController(failure);
-        }
+        admin.throttle("restoring", Map.of(AdminSettings.THROTTLE_BYTES, "", AdminSettings.TEMPORARY, "true"));
     }
 
     Map<Integer, DrainState> drained() {
-        try {
-            return drainStep(0, Action.LIST);
-        } catch (TidemarkException failure) {
-            ignoreOlderController(failure);
-            return Map.of();
-        }
-    }
-
-    /** A controller of an earlier release rejects these valid requests, and has neither drains nor saved throttles. */
-    private static void ignoreOlderController(TidemarkException failure) {
-        if (failure.reason() != ErrorCode.INVALID_REQUEST) {
-            throw failure;
-        }
+        return drainStep(0, Action.LIST);
     }
 
     private Map<Integer, DrainState> drainStep(int broker, Action action) {

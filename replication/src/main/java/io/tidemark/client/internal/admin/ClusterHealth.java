@@ -182,7 +182,6 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
         return new Problem(Severity.ERROR, text);
     }
 
-    /** Brokers up to release 0.6 do not report their defaults. */
     private static void addDisagreement(String key, Map<Integer, Map<String, Long>> counters, List<Problem> problems) {
         Map<Long, List<String>> brokers = new TreeMap<>();
         new TreeMap<>(counters).forEach((id, values) -> {

@@ -54,11 +54,6 @@ public final class DeleteRecordsCall extends Call<Long> {
     }
 
     @Override
-    protected int sinceVersion() {
-        return 1;
-    }
-
-    @Override
     protected @Nullable BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs) {
         metadata.poll();
         final PartitionDescription state = state();

@@ -327,7 +327,7 @@ final class MoveRun {
         final Integer unusable = unusable(partition, target);
         final String corruption = targets.corrupt().get(name);
         if (isOffline) {
-            obstacle = "a partition has no leader to copy from: partition=" + name + "; " + whyOffline(partition, down);
+            obstacle = "a partition has no leader to copy from: partition=" + name + "; " + partition.offlineReason();
         } else if (corruption != null) {
             obstacle = corruption;
         } else if (unusable != null) {
@@ -338,16 +338,6 @@ final class MoveRun {
                     + "; start them, or drain them too";
         }
         return isOffline || corruption != null || unusable != null || !down.isEmpty();
-    }
-
-    /** A broker of an earlier release gives no reason. */
-    private static String whyOffline(PartitionDescription partition, List<Integer> down) {
-        if (!partition.offlineReason().isEmpty()) {
-            return partition.offlineReason();
-        }
-        return down.isEmpty()
-                ? "all of its brokers run, so it may need an unclean election; see the controller's log"
-                : "start one of brokers " + down + " that has its records, or delete the topic";
     }
 
     /** Skips blocked moves: an empty replica of an offline partition could win an unclean election. */

@@ -106,7 +106,7 @@ public final class MoveTargets {
         final Set<TopicPartition> partitions = Set.copyOf(leadersByPartition.keySet());
         final List<Integer> leaders =
                 leadersByPartition.values().stream().distinct().sorted().toList();
-        // A broker of an earlier release does not report its progress.
+        // A caller that may not read the counters cannot tell whether the broker copies.
         if (last == null
                 || (own != null && !own.containsKey(COPIED))
                 || copied != copiedBefore

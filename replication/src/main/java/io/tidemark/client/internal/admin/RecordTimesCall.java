@@ -12,7 +12,6 @@ import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
-import io.tidemark.wire.Schema;
 import io.tidemark.wire.sbe.RecordTimesReplyDecoder;
 import io.tidemark.wire.sbe.RecordTimesRequestEncoder;
 import java.util.Arrays;
@@ -43,11 +42,6 @@ final class RecordTimesCall extends Call<RecordTimesCall.Reply> {
     @Override
     protected @Nullable BrokerConnection target(MetadataSnapshot view, BrokerConnections connections, long nowNs) {
         return route.find(view, connections, name.topic(), name.partition());
-    }
-
-    @Override
-    protected int sinceVersion() {
-        return Schema.RECORD_TIMES_SINCE_VERSION;
     }
 
     @Override

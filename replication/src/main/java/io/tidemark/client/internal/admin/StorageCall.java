@@ -39,11 +39,6 @@ final class StorageCall extends Call<StorageReport> {
     }
 
     @Override
-    protected int sinceVersion() {
-        return StorageReport.SINCE_VERSION;
-    }
-
-    @Override
     protected void encode(MessageWriter writer, long correlationId) {
         writer.storageRequest().correlationId(correlationId).brokerId(broker);
     }

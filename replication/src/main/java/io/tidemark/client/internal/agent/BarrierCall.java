@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * and runs until its result is cancelled.
  */
 public final class BarrierCall extends Call<Long> {
-    private static final int SINCE_VERSION = 2;
 
     /** Well above the time for which a leader holds a request, because a later reply closes the connection. */
     private static final long REPLY_WAIT_MIN_NS = 5_000_000_000L;
@@ -55,11 +54,6 @@ public final class BarrierCall extends Call<Long> {
             retry(ErrorCode.REQUEST_TIMED_OUT, "the partition has no leader");
         }
         return leader;
-    }
-
-    @Override
-    protected int sinceVersion() {
-        return SINCE_VERSION;
     }
 
     @Override

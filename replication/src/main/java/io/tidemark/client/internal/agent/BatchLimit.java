@@ -11,24 +11,20 @@ public final class BatchLimit {
     /** The highest {@code batch.bytes.max} that a broker can have. */
     public static final int HIGHEST_BYTES = BatchSizeLimit.HIGHEST_BYTES;
 
-    /** The default {@code batch.bytes.max}, assumed for a broker that does not report its own. */
+    /** The default {@code batch.bytes.max}, assumed until the first handshake. */
     static final int DEFAULT_BYTES = 1 << 20;
 
     private final Map<Integer, Integer> byBroker = new HashMap<>();
     private volatile int bytes = DEFAULT_BYTES;
     private volatile boolean isKnown;
 
-    /** A limit of 0 or less stands for a broker that reports none. */
     public void report(int brokerId, int batchBytesMax) {
         byBroker.put(brokerId, batchBytesMax);
-        bytes = byBroker.values().stream()
-                .mapToInt(limit -> limit > 0 ? limit : DEFAULT_BYTES)
-                .min()
-                .orElseThrow();
-        isKnown = Collections.min(byBroker.values()) > 0;
+        bytes = Collections.min(byBroker.values());
+        isKnown = true;
     }
 
-    /** Whether every broker so far has reported its limit. */
+    /** Whether any broker has reported its limit. */
     public boolean isKnown() {
         return isKnown;
     }

@@ -2,6 +2,7 @@ package io.tidemark.client.internal.agent;
 
 import io.tidemark.client.AuthenticationException;
 import io.tidemark.client.BrokerDescription;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.text.LogText;
 import io.tidemark.transport.AuthenticationFailure;
@@ -14,6 +15,7 @@ import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.OldPeerException;
 import io.tidemark.wire.Role;
 import io.tidemark.wire.WireFormatException;
 import io.tidemark.wire.sbe.HelloReplyDecoder;
@@ -72,16 +74,16 @@ public final class BrokerConnection implements ConnectionHandler {
     private long retryAtNs;
     private int lateReads;
 
-    /** Rejected handshakes and logins since the last success or the last failed authentication. */
+    /** Rejected handshakes and logins since the last success or the last lasting rejection. */
     private int rejections;
 
-    private int failedAuthentications;
+    private int lastingRejections;
     private @Nullable MetadataSnapshot routeCheckedIn;
     private Peer peer = new Peer(-1, 0, 0, 0, false);
     private boolean hasOtherAddress;
     private boolean dirty;
     private String lastFailure = "no reply to the connection attempt or the handshake yet";
-    private @Nullable AuthenticationException authenticationFailure;
+    private @Nullable TidemarkException rejection;
 
     /** {@code connectTimeoutNs} covers both connecting and the handshake. */
     BrokerConnection(
@@ -116,7 +118,7 @@ public final class BrokerConnection implements ConnectionHandler {
             failRequests();
             connection = transport.connect(address.host(), address.port(), connectTimeoutNs, this);
             state = State.CONNECTING;
-            authenticationFailure = null;
+            rejection = null;
             retryAtNs = Deadlines.after(now, connectTimeoutNs);
         }
         return state == State.READY;
@@ -148,15 +150,18 @@ public final class BrokerConnection implements ConnectionHandler {
                 : hasOtherAddress && !Deadlines.passed(now, Deadlines.after(retryAtNs, OVERDUE_NS));
     }
 
-    /** Returns the failure during the backoff that follows a failed authentication, and null at other times. */
+    /**
+     * Returns the failure during the backoff that follows a lasting rejection, and null at other times. A rejection
+     * lasts if the authentication has failed, or the broker is too old.
+     */
     @Nullable
-    AuthenticationException authenticationFailure(long now) {
-        return Deadlines.passed(now, retryAtNs) ? null : authenticationFailure;
+    TidemarkException rejection(long now) {
+        return Deadlines.passed(now, retryAtNs) ? null : rejection;
     }
 
-    /** Returns whether the authentication has failed again after its backoff. */
-    boolean hasFailedAuthenticationAgain() {
-        return failedAuthentications > 1;
+    /** Returns whether such a rejection has come again after its backoff. */
+    boolean wasRejectedAgain() {
+        return lastingRejections > 1;
     }
 
     /** Whether the last attempt to connect, or the last connection, failed. */
@@ -170,7 +175,7 @@ public final class BrokerConnection implements ConnectionHandler {
     }
 
     /** Returns the peer's schema version, which is known after the handshake. */
-    public int peerVersion() {
+    int peerVersion() {
         return peer.version;
     }
 
@@ -350,13 +355,13 @@ public final class BrokerConnection implements ConnectionHandler {
     }
 
     /** The failure counts only once every address of the name has had its turn. */
-    private void failAuthentication(String reason) {
-        reject(reason);
+    private void rejectLastingly(TidemarkException failure) {
+        reject(String.valueOf(failure.getMessage()));
         if (!hasOtherAddress) {
             rejections = 0;
-            failedAuthentications = Math.min(2, failedAuthentications + 1);
+            lastingRejections = Math.min(2, lastingRejections + 1);
             retryAtNs = Deadlines.after(nowNs, PAUSE_MAX_NS);
-            authenticationFailure = new AuthenticationException(reason);
+            rejection = failure;
         }
     }
 
@@ -456,30 +461,28 @@ public final class BrokerConnection implements ConnectionHandler {
         final ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.AUTHENTICATION_FAILED) {
             reply.skipClusterId();
-            failAuthentication("the broker rejected the connection: address=" + address + ", cause="
-                    + LogText.escape(reply.message()));
+            rejectLastingly(new AuthenticationException("the broker rejected the connection: address=" + address
+                    + ", cause=" + LogText.escape(reply.message())));
             return;
         }
         // The broker's own check is not enough: a fenced broker accepts every client.
-        final String rejection = cluster.check(address, reply.clusterId());
-        if (code != ErrorCode.NONE && (code != ErrorCode.WRONG_CLUSTER || rejection == null)) {
+        final String foreign = cluster.check(address, reply.clusterId());
+        if (code != ErrorCode.NONE && (code != ErrorCode.WRONG_CLUSTER || foreign == null)) {
             reject(code + " (" + code.text() + "): " + reply.message());
             return;
         }
-        if (rejection != null) {
-            reject(rejection);
+        if (foreign != null) {
+            reject(foreign);
             return;
         }
         cluster.onPrincipal(reply.message());
-        final boolean hasLimit = reply.batchBytesMax() > 0;
-        final int bytesMax =
-                hasLimit ? Math.min(reply.batchBytesMax(), BatchLimit.HIGHEST_BYTES) : BatchLimit.HIGHEST_BYTES;
+        final int bytesMax = Math.min(reply.batchBytesMax(), BatchLimit.HIGHEST_BYTES);
         final boolean isEmbedded = connection != null && connection.isInProcess();
         peer = new Peer(reply.brokerId(), reply.incarnation(), reply.actingVersion(), bytesMax, isEmbedded);
-        batchLimit.report(reply.brokerId(), hasLimit ? bytesMax : 0);
+        batchLimit.report(reply.brokerId(), bytesMax);
         state = State.READY;
         rejections = 0;
-        failedAuthentications = 0;
+        lastingRejections = 0;
         routeCheckedIn = null;
         pauseNs = PAUSE_MIN_NS;
     }
@@ -497,7 +500,13 @@ public final class BrokerConnection implements ConnectionHandler {
     @Override
     public void onClosed(Connection closed, @Nullable Throwable cause) {
         if (closed == connection && cause instanceof AuthenticationFailure) {
-            failAuthentication(String.valueOf(cause.getMessage()));
+            rejectLastingly(new AuthenticationException(String.valueOf(cause.getMessage())));
+        } else if (closed == connection && cause instanceof OldPeerException) {
+            final String text = "the broker is too old: address=" + address + ", cause=" + cause.getMessage();
+            if (!lastFailure.equals(text)) {
+                LOG.warn("{}", LogText.escape(text));
+            }
+            rejectLastingly(new TidemarkException(ErrorCode.UNSUPPORTED_VERSION, text, null));
         } else if (closed == connection) {
             if (cause instanceof WireFormatException && !lastFailure.equals(cause.getMessage())) {
                 LOG.warn(

@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.agent;
 
 import io.tidemark.client.AuthenticationException;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.transport.Transport;
 import java.util.ArrayList;
@@ -114,29 +115,33 @@ public final class BrokerConnections {
     }
 
     /**
-     * Returns the authentication failure that blocks a request, or null. A request without a target can go to any
-     * broker, so it is blocked only if no other broker accepts the client. If another broker does, a target has a
-     * second attempt, because the metadata that chose it may be old.
+     * Returns the lasting rejection that blocks a request, or null. A request without a target can go to any broker, so
+     * it is blocked only if no other broker accepts the client. If another broker does, a target has a second attempt,
+     * because the metadata that chose it may be old.
+     *
+     * <p>A failed authentication suggests that brokers which are down would reject the client too. One broker that is
+     * too old says nothing about them, so the request waits for them.
      */
-    public @Nullable AuthenticationException authenticationFailure(@Nullable BrokerConnection target, long nowNs) {
+    public @Nullable TidemarkException rejection(@Nullable BrokerConnection target, long nowNs) {
         if (target != null) {
-            final AuthenticationException failure = target.authenticationFailure(nowNs);
-            return failure == null || target.hasFailedAuthenticationAgain() || !isOtherBrokerReady(target)
-                    ? failure
-                    : null;
+            final TidemarkException failure = target.rejection(nowNs);
+            return failure == null || target.wasRejectedAgain() || !isOtherBrokerReady(target) ? failure : null;
         }
-        AuthenticationException failure = null;
+        TidemarkException failure = null;
         boolean undecided = false;
+        boolean allReject = true;
         for (BrokerConnection connection : connections.values()) {
             if (connection.lane() == 0) {
                 if (connection.isReady()) {
                     return null;
                 }
+                final TidemarkException own = connection.rejection(nowNs);
                 undecided |= connection.mayBeReadySoon(nowNs);
-                failure = failure == null ? connection.authenticationFailure(nowNs) : failure;
+                allReject &= own != null;
+                failure = own == null || failure instanceof AuthenticationException ? failure : own;
             }
         }
-        return undecided ? null : failure;
+        return !undecided && (allReject || failure instanceof AuthenticationException) ? failure : null;
     }
 
     private boolean isOtherBrokerReady(BrokerConnection target) {

@@ -6,6 +6,7 @@ import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.Schema;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -47,7 +48,7 @@ public abstract class Call<T> implements ReplyHandler {
 
     /** Returns the lowest schema version of a broker that understands the request and all the fields it relies on. */
     protected int sinceVersion() {
-        return 0;
+        return Schema.OLDEST_VERSION;
     }
 
     /** Returns whether an overdue request may go to further brokers too. The first reply counts. */
@@ -168,7 +169,7 @@ public abstract class Call<T> implements ReplyHandler {
             encode(writer, correlationId);
             send(connection, correlationId, writer, deadlineNs);
         } else {
-            onNotReady(connection, connections.authenticationFailure(connection, nowNs));
+            onNotReady(connection, connections.rejection(connection, nowNs));
         }
         return false;
     }

@@ -297,8 +297,7 @@ public final class ClientAgent implements Agent, IdleStrategy {
     private int tickTopicWaits(Context current, long nowNs) {
         final int before = topicWaits.size();
         topicWaits.removeIf(wait -> wait.tick(current.metadata, cluster, nowNs));
-        final TidemarkException rejection =
-                topicWaits.isEmpty() ? null : current.connections.authenticationFailure(null, nowNs);
+        final TidemarkException rejection = topicWaits.isEmpty() ? null : current.connections.rejection(null, nowNs);
         if (rejection != null) {
             topicWaits.forEach(wait -> wait.result().completeExceptionally(rejection));
             topicWaits.clear();

@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds a follower that is nearer to the client than the partition's leader is. Client thread only. */
 public final class FollowerRoute {
-    private static final int SINCE_VERSION = 2;
     private static final long CONNECT_WAIT_NS = 1_000_000_000L;
     private static final long REJECTED_PAUSE_NS = 5_000_000_000L;
     /** Longer, because each attempt at a silent follower delays records. */
@@ -47,7 +46,7 @@ public final class FollowerRoute {
         final BrokerConnection chosen = context.connections().withRoomForRead(first);
         if (chosen.readyOrConnect(nowNs) && chosen.isWritable()) {
             isConnecting = false;
-            return chosen.peerVersion() >= SINCE_VERSION ? chosen : null;
+            return chosen;
         }
         if (!isConnecting) {
             isConnecting = true;

@@ -57,14 +57,6 @@ public final class GroupCall extends Call<GroupReply> {
     }
 
     @Override
-    protected int sinceVersion() {
-        final boolean isTransactional = request instanceof TransactionRequest
-                || (request instanceof GroupRequest.Commit commit
-                        && !commit.transaction().isNone());
-        return isTransactional ? TransactionRequest.SINCE_VERSION : 1;
-    }
-
-    @Override
     protected boolean mayAskSeveral() {
         return request.isFind()
                 || request instanceof GroupRequest.ListGroups

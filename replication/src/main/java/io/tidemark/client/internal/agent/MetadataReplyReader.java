@@ -67,7 +67,7 @@ public record MetadataReplyReader(
         topics.sort(Comparator.comparing(TopicDescription::name));
         final ClusterDescription cluster = new ClusterDescription(
                 reply.clusterId(), reply.controllerBroker(), reply.controllerEpoch(), List.copyOf(brokers));
-        topics.replaceAll(topic -> OfflinePartitions.explain(topic, cluster, reply.actingVersion()));
+        topics.replaceAll(topic -> OfflinePartitions.explain(topic, cluster));
         return new MetadataReplyReader(ErrorCode.of(reply.code()), cluster, topics, failures);
     }
 

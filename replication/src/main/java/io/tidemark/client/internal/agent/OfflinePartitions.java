@@ -1,6 +1,5 @@
 package io.tidemark.client.internal.agent;
 
-import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
@@ -15,12 +14,10 @@ import java.util.stream.Stream;
 
 /** Gives each offline partition of a metadata reply its reason. */
 final class OfflinePartitions {
-    private static final int SINCE_VERSION = 3;
-
     private OfflinePartitions() {}
 
-    /** Moves the reasons from the topic's settings, in which a reply of this schema version has them. */
-    static TopicDescription explain(TopicDescription topic, ClusterDescription cluster, int version) {
+    /** Moves the reasons from the topic's settings, in which a reply has them. */
+    static TopicDescription explain(TopicDescription topic, ClusterDescription cluster) {
         if (topic.partitions().stream().noneMatch(cluster::isOffline)) {
             return topic;
         }
@@ -35,32 +32,18 @@ final class OfflinePartitions {
                 settings.put(key, value);
             }
         });
+        // A broker leaves out the reason while a replica is electable.
+        final String pending = ClusterImage.pendingElection(
+                cluster.brokers().stream().anyMatch(broker -> broker.id() == cluster.controller()));
         final List<PartitionDescription> partitions = topic.partitions().stream()
                 .map(partition -> {
                     if (!cluster.isOffline(partition)) {
                         return partition;
                     }
-                    final String stated = reasons.get(Integer.toString(partition.partition()));
-                    return with(partition, stated == null ? unstated(partition, cluster, version) : stated);
+                    return with(partition, reasons.getOrDefault(Integer.toString(partition.partition()), pending));
                 })
                 .toList();
         return new TopicDescription(topic.name(), topic.topicId(), partitions, settings, topic.isGrowing());
-    }
-
-    /** A broker leaves out the reason while a replica is electable, and an older one always does. */
-    private static String unstated(PartitionDescription partition, ClusterDescription cluster, int version) {
-        final List<Integer> live =
-                cluster.brokers().stream().map(BrokerDescription::id).toList();
-        if (version >= SINCE_VERSION) {
-            return ClusterImage.pendingElection(live.contains(cluster.controller()));
-        }
-        final List<Integer> down = Stream.concat(partition.isr().stream(), partition.elr().stream())
-                .filter(broker -> !live.contains(broker))
-                .sorted()
-                .toList();
-        return down.isEmpty()
-                ? "no replica has been elected; see the controller's log"
-                : "brokers " + down + ", which had all committed records, are down; start them";
     }
 
     private static PartitionDescription with(PartitionDescription partition, String reason) {

@@ -47,11 +47,6 @@ public final class OffsetsCall extends Call<OffsetsCall.Offsets> {
         }
     }
 
-    /** Returns the last stable offset, which is the end offset for a broker that has no transactions. */
-    public static long stableEndOf(OffsetsReplyDecoder reply) {
-        return reply.lastStableOffset() < 0 ? reply.endOffset() : reply.lastStableOffset();
-    }
-
     private final TopicPartition name;
     private final long timestamp;
     private final int epoch;
@@ -87,11 +82,6 @@ public final class OffsetsCall extends Call<OffsetsCall.Offsets> {
     }
 
     @Override
-    protected int sinceVersion() {
-        return timestamp < 0 && epoch < 0 ? 0 : 1;
-    }
-
-    @Override
     public boolean hasMovedFrom(HostPort address) {
         return metadata.isLedElsewhere(name.topic(), name.partition(), address);
     }
@@ -124,7 +114,7 @@ public final class OffsetsCall extends Call<OffsetsCall.Offsets> {
                     Objects.requireNonNull(route.topicId()),
                     reply.logStartOffset(),
                     reply.endOffset(),
-                    stableEndOf(reply),
+                    reply.lastStableOffset(),
                     reply.foundOffset() < 0
                             ? null
                             : new OffsetAndTimestamp(reply.foundOffset(), reply.foundTimestamp()),

@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * learn whether an earlier attempt was stored.
  */
 public final class PreparedAppendCall extends Call<PreparedAppendCall.Outcome> {
-    private static final int CONDITIONS_SINCE = 1;
-    private static final int GAPS_SINCE = 6;
 
     /** {@code endOffset} is the committed end after the append, or the one that did not match. */
     public record Outcome(boolean isAppended, long endOffset) {}
@@ -38,23 +36,12 @@ public final class PreparedAppendCall extends Call<PreparedAppendCall.Outcome> {
     /** The batch begins at index 0 of its buffer, and does not change until the call ends. Client thread only. */
     public PreparedAppendCall(
             TopicPartition name, UUID topicId, RecordBatch batch, ClientAgent.Context context, long deadlineNs) {
-        super(
-                (hasGaps(batch) ? "an append with offsets that have no records, to " : "an append to ") + name,
-                deadlineNs);
+        super("an append to " + name, deadlineNs);
         this.name = name;
         this.topicId = topicId;
         this.batch = batch;
         this.context = context;
         this.mark = context.metadata().mark();
-    }
-
-    private static boolean hasGaps(RecordBatch batch) {
-        return batch.recordCount() != batch.nextOffset() - batch.baseOffset();
-    }
-
-    @Override
-    protected int sinceVersion() {
-        return hasGaps(batch) ? GAPS_SINCE : CONDITIONS_SINCE;
     }
 
     @Override

@@ -149,7 +149,9 @@ final class ChunkReader {
             assignment.seek(partition, lost.fromOffset());
         } else if (resets && failure instanceof MissedTombstonesException missed) {
             assignment.seek(partition, missed.position());
-        } else if (failure instanceof AuthenticationException || failure instanceof AuthorizationException) {
+        } else if (failure instanceof AuthenticationException
+                || failure instanceof AuthorizationException
+                || failure.reason() == ErrorCode.UNSUPPORTED_VERSION) {
             // The fetcher reports it again for as long as it lasts.
             return false;
         } else {

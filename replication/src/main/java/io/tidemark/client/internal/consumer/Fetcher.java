@@ -11,7 +11,6 @@ import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.ClientTask;
 import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.agent.LeaderRoute;
-import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.client.internal.agent.ReplyHandler;
 import io.tidemark.client.internal.support.AccessFailures;
 import io.tidemark.client.internal.support.Deadlines;
@@ -247,7 +246,7 @@ final class Fetcher {
         }
         if (connection == null || topicId == null || !connection.readyOrConnect(nowNs)) {
             warnings.onFailure(connection == null ? "no leader" : connection.lastFailure());
-            reportRejection(partition, context.connections().authenticationFailure(connection, nowNs));
+            reportRejection(partition, context.connections().rejection(connection, nowNs));
             context.metadata().refresh();
             return false;
         }
@@ -354,7 +353,7 @@ final class Fetcher {
                 reader.offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.NONE && partition.fetch.offset() == AssignedPartition.END) {
-            searches.start(partition, readsCommitted() ? OffsetsCall.stableEndOf(reply) : reply.endOffset(), nowNs);
+            searches.start(partition, readsCommitted() ? reply.lastStableOffset() : reply.endOffset(), nowNs);
         } else if (code == ErrorCode.NONE) {
             startAt(partition, reply.logStartOffset(), FetchedEpochs.NO_EPOCH);
         } else if (code == ErrorCode.AUTHORIZATION_FAILED) {
@@ -370,8 +369,7 @@ final class Fetcher {
         final ConsumeReplyDecoder reply =
                 reader.consumeReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
-        final long endOffset =
-                readsCommitted() && reply.lastStableOffset() >= 0 ? reply.lastStableOffset() : reply.highWatermark();
+        final long endOffset = readsCommitted() ? reply.lastStableOffset() : reply.highWatermark();
         if (code == ErrorCode.NONE) {
             fetch.highWatermark(endOffset);
             fetch.hasBacklog = frame.payloadLength() > 0 || frame.lease() != null;

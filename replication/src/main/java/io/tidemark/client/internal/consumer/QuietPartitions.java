@@ -19,9 +19,6 @@ final class QuietPartitions {
     /** For each so many reads, a wait may take the configured time once. */
     private static final int READS_PER_WAIT = 50;
 
-    /** An earlier broker tries all waiting reads whenever one ends, so its reads must keep ending together. */
-    private static final int SINCE_VERSION = 6;
-
     // Their ratio is near the golden one, which spreads consecutive ids evenly over the steps.
     private static final int SPREAD = 610;
     private static final int STEPS = 987;
@@ -71,7 +68,7 @@ final class QuietPartitions {
 
     /** Returns how much longer than {@code waitNs} the read with this id may wait at its leader. */
     long extraWaitNs(Entry partition, BrokerConnection leader, long correlationId, long waitNs) {
-        if (!partition.wasEmpty || leader.peerVersion() < SINCE_VERSION) {
+        if (!partition.wasEmpty) {
             return 0;
         }
         final int reads = Math.min(leader.requestsInFlight(), count);

@@ -32,10 +32,6 @@ final class TombstoneCheck {
 
     /** Applies a successful reply to a read at an offset. Returns false if its records must not be delivered. */
     boolean accepts(long offset, long logStartOffset, long replySafeBelow, long removedBelow) {
-        if (replySafeBelow < 0) {
-            // The broker is of an earlier release.
-            return true;
-        }
         logSafeBelow = replySafeBelow;
         logStart = logStartOffset;
         if (safeBelow == GroupOffset.UNCHECKED || offset <= emptyUpTo) {

@@ -34,8 +34,6 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
     /** About two seconds, because a new topic or partition may reach a broker late. */
     private static final int REFRESHES_MAX = 40;
 
-    private static final int TOPIC_LIMIT_SINCE = 2;
-
     private final ConditionalBatch batch;
     private final ProducerIdentity identity;
     private final ClientAgent.Context context;
@@ -92,11 +90,6 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
         return openAttempts > 0 && failure instanceof TidemarkException known && !known.outcomeUnknown()
                 ? known.withUnknownOutcome()
                 : failure;
-    }
-
-    @Override
-    protected int sinceVersion() {
-        return 1;
     }
 
     @Override
@@ -164,10 +157,8 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
             isBuilt = true;
         }
         final int bytes = batch.builder().length();
-        // A broker that knows topics' limits decides itself, because the client's metadata may be out of date.
-        final BatchSizeLimit limit = new BatchSizeLimit(
-                leader.peerVersion() < TOPIC_LIMIT_SINCE ? leader.batchBytesMax() : BatchSizeLimit.HIGHEST_BYTES,
-                false);
+        // The leader applies the topic's limit itself, because the client's metadata may be out of date.
+        final BatchSizeLimit limit = new BatchSizeLimit(BatchSizeLimit.HIGHEST_BYTES, false);
         if (leader.isReady() && bytes > limit.bytes()) {
             reject(ErrorCode.BATCH_TOO_LARGE, "the batch is too large: sizeBytes=" + bytes + ", " + limit.advice());
         }

@@ -4,11 +4,9 @@ import io.tidemark.client.DeliveryTimeoutException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.image.TopicConfig;
-import io.tidemark.log.RecordBatch;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.RecordError;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +24,6 @@ final class Rejections {
         if (invalid.stream().anyMatch(error -> error.index() < 0 || error.index() >= count)) {
             invalid = List.of();
         }
-        if (invalid.isEmpty() && code == ErrorCode.INVALID_REQUEST && text.contains("field=key")) {
-            invalid = withoutKey(batch.records);
-        }
         final boolean isOfRecords =
                 !invalid.isEmpty() || code == ErrorCode.INVALID_TIMESTAMP || code == ErrorCode.BATCH_TOO_LARGE;
         if (isOfRecords && batch.maySplit()) {
@@ -36,21 +31,6 @@ final class Rejections {
         } else {
             batch.fail(failure(queue, code, reason, maybeStored));
         }
-    }
-
-    /** A broker before schema version 3 names the missing field, but lists no records. */
-    private static List<RecordError> withoutKey(ProducerBatch batch) {
-        final List<RecordError> found = new ArrayList<>();
-        final int[] index = {0};
-        new RecordBatch()
-                .wrap(batch.builder.buffer(), 0, batch.length())
-                .summarizeRecords((timestamp, hasKey, bytes) -> {
-                    if (!hasKey) {
-                        found.add(new RecordError(index[0], RecordError.NO_KEY));
-                    }
-                    index[0]++;
-                });
-        return found;
     }
 
     private static TidemarkException failure(PartitionQueue queue, ErrorCode code, String why, boolean maybeStored) {

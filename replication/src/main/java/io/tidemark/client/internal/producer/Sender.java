@@ -463,7 +463,7 @@ final class Sender {
     /** Fails the waiting batches if their leader rejects the client, which retrying would not change. */
     private int failWithoutAccess(PartitionQueue queue) {
         final BrokerConnection leader = leaderOf(queue);
-        TidemarkException failure = connections.authenticationFailure(leader, nowNs);
+        TidemarkException failure = connections.rejection(leader, nowNs);
         if (failure == null && metadata.isDenied(queue.topic())) {
             // The cached leader may be gone, so no reply would report the denial.
             metadata.refresh();

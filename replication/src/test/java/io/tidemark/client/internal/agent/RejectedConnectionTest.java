@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.ClusterDescription;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.conductor.cluster.FakeTransport;
 import io.tidemark.transport.AuthenticationFailure;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.OldPeerException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -36,10 +38,25 @@ class RejectedConnectionTest {
         connections.any(MetadataSnapshot.EMPTY, 0);
         transport.last().end(new AuthenticationFailure("rejected"));
         connections.any(MetadataSnapshot.EMPTY, 0);
-        assertNull(connections.authenticationFailure(null, 0));
+        assertNull(connections.rejection(null, 0));
         transport.last().end(null);
-        assertNotNull(connections.authenticationFailure(null, 0));
-        assertNull(connections.authenticationFailure(null, SECOND_NS));
+        assertNotNull(connections.rejection(null, 0));
+        assertNull(connections.rejection(null, SECOND_NS));
+    }
+
+    @Test
+    void shouldFailACallForOldBrokersOnlyIfNoOtherMayReturn() {
+        connections.any(MetadataSnapshot.EMPTY, 0);
+        transport.last().end(new OldPeerException(6));
+        connections.any(MetadataSnapshot.EMPTY, 0);
+        transport.last().end(null);
+        assertNull(connections.rejection(null, 0), "the second broker may be restarting");
+
+        connections.any(MetadataSnapshot.EMPTY, SECOND_NS / 10);
+        transport.last().end(new OldPeerException(6));
+        TidemarkException failure = connections.rejection(null, SECOND_NS / 10);
+        assertNotNull(failure);
+        assertEquals(ErrorCode.UNSUPPORTED_VERSION, failure.reason());
     }
 
     // The rejecting broker may have lost its partitions to the other one since the last refresh of the metadata.
@@ -49,11 +66,11 @@ class RejectedConnectionTest {
         BrokerConnection target = connections.connection(new HostPort("a", 1));
         target.readyOrConnect(0);
         transport.last().end(new AuthenticationFailure("expired"));
-        assertNull(connections.authenticationFailure(target, 0));
+        assertNull(connections.rejection(target, 0));
         target.readyOrConnect(SECOND_NS);
         transport.last().end(new AuthenticationFailure("expired"));
-        assertNotNull(connections.authenticationFailure(target, SECOND_NS));
-        assertNull(connections.authenticationFailure(null, SECOND_NS));
+        assertNotNull(connections.rejection(target, SECOND_NS));
+        assertNull(connections.rejection(null, SECOND_NS));
         assertTrue(connect("a", 1, 2 * SECOND_NS).isReady());
     }
 

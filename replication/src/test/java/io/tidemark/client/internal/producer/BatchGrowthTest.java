@@ -100,7 +100,6 @@ class BatchGrowthTest {
         "64, true, 4095, 1048576, 1048576, true", // small buffer
         "512, true, 32768, 1048575, 1048576, true", // lower broker limit
         "10, true, 1024, 10240, 1048576, true", // low broker limit
-        "64, true, 32768, 0, 1048576, true", // unknown broker limit
         "128, true, 32768, 1048576, 262143, true" // small segments
     })
     void shouldGrowOnlyWhileTheWindowIsFull(

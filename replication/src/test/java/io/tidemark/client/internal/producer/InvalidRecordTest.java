@@ -172,7 +172,6 @@ class InvalidRecordTest {
             assertEquals(ErrorCode.TOO_FEW_BROKERS, failure.reason());
             assertTrue(failure.retriable());
             assertFalse(failure.outcomeUnknown());
-            assertEquals(ErrorCode.INVALID_REQUEST, failure.reason().forPeer(2));
         }
     }
 
