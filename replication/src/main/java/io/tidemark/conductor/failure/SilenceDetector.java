@@ -157,7 +157,11 @@ public final class SilenceDetector {
         return witnesses;
     }
 
-    /** A controller that was elected while it is cut off has not announced itself. */
+    /**
+     * If the known controller is no longer registered, any peer may be its successor. Suppose that broker 1 has left,
+     * and that broker 2 wins the election while it reaches only the store. It cannot announce itself, so the others
+     * would never evict it. The eviction reads the key, and deletes it only if that process holds it.
+     */
     private boolean mayBeController(Replica process, Map<Integer, BrokerRegistration> peers) {
         int controller = context.view().controllerBroker();
         return controller == process.broker()

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  * LEAVING, the controller moves the broker's leaderships and each leader removes it from the ISR.
  *
  * <p>From the start, the broker's leaders reject acks LEADER, so that their followers can catch up (R14a). The broker
- * gives them a short time for that before it announces LEAVING. Followers that are shutting down too stop fetching
- * when they see the announcement.
+ * gives them a short time for that before it announces LEAVING. Suppose that the leader has acknowledged 105 records,
+ * and that its only follower has 100 and is shutting down too. That follower stops when it sees the announcement, and
+ * would be left without the last five.
  *
  * <p>The handover ends when the broker leads no partition that a running ISR member could lead, no registered member
  * lacks a record that it has acknowledged, and it is in no running leader's ISR. It also ends if the registration is
