@@ -32,18 +32,7 @@ public interface CoordinationServer extends AutoCloseable {
             Duration sessionTtl,
             String name,
             Consumer<CoordinationException> onFailure,
-            Supplier<Optional<String>> clusterId) {
-        /** Creates the settings of a host that belongs to no known cluster. */
-        public Config(
-                int id,
-                Path directory,
-                CoordinationSecurity security,
-                Duration sessionTtl,
-                String name,
-                Consumer<CoordinationException> onFailure) {
-            this(id, directory, security, sessionTtl, name, onFailure, Optional::empty);
-        }
-    }
+            Supplier<Optional<String>> clusterId) {}
 
     /** Returns a stage that completes when the member first belongs to a quorum, and fails if it stops before. */
     CompletionStage<Void> joined();
@@ -59,21 +48,15 @@ public interface CoordinationServer extends AutoCloseable {
 
     /**
      * Returns the current members, with their states as this member knows them; only the leader knows all. Never
-     * blocks. By default empty.
+     * blocks.
      */
-    default List<EnsembleMember> members() {
-        return List.of();
-    }
+    List<EnsembleMember> members();
 
-    /** Returns whether the member belongs to a quorum that serves a client. Never blocks. By default true. */
-    default boolean hasSessions() {
-        return true;
-    }
+    /** Returns whether the member belongs to a quorum that serves a client. Never blocks. */
+    boolean hasSessions();
 
-    /** Returns the first cluster id that the host of any member brought, once this one has joined. By default empty. */
-    default Optional<String> clusterId() {
-        return Optional.empty();
-    }
+    /** Returns the first cluster id that the host of any member brought, once this one has joined. */
+    Optional<String> clusterId();
 
     /** Stops the member and waits a bounded time for its threads. Idempotent. Keeps the interrupt flag. */
     @Override

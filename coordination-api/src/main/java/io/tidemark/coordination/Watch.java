@@ -24,12 +24,9 @@ public interface Watch extends AutoCloseable {
      *       CoordinationException} for a password or TLS file that cannot be read.
      * </ul>
      *
-     * <p>The next snapshot ends an interruption. Until then, a lost connection does not replace a rejection. The
-     * default implementation always returns empty.
+     * <p>The next snapshot ends an interruption. Until then, a lost connection does not replace a rejection.
      */
-    default Optional<Throwable> interruption() {
-        return Optional.empty();
-    }
+    Optional<Throwable> interruption();
 
     /**
      * Closes the watch. No callback starts after this returns, but one may still be running on another thread.

@@ -24,104 +24,33 @@ import org.jspecify.annotations.Nullable;
 /**
  * The immutable configuration of a {@link Broker}. Create one with {@link #builder} or {@link #from}. The methods of
  * {@link Builder} document each setting's range, default and properties key.
- *
- * @param values an opaque holder, so that settings can be added without changing a constructor
  */
-public record BrokerConfig(BrokerConfig.Values values) {
+public final class BrokerConfig {
     /** The {@linkplain Builder#replicaSelectorClass replica selector} that sends Kafka consumers to their own rack. */
     public static final String RACK_AWARE_REPLICA_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
     /** Kafka 0.8's default for {@link #replicaLagMaxRecords}. Here, a larger burst alone does not shrink the ISR. */
     public static final long KAFKA_08_LAG_RECORDS = 4000;
 
-    /**
-     * Creates a configuration from these values, with defaults for any other setting. Prefer {@link #builder}.
-     *
-     * @throws IllegalArgumentException listing every invalid or conflicting value
-     */
-    public BrokerConfig(
-            int brokerId,
-            Path dataDirectory,
-            String coordination,
-            CoordinationSecurity coordinationSecurity,
-            String host,
-            String advertisedHost,
-            int port,
-            int lanes,
-            String rack,
-            Duration sessionTtl,
-            Duration replicaLagMax,
-            long replicaLagMaxRecords,
-            OnCoordinationLoss onCoordinationLoss,
-            int minIsr,
-            boolean deleteTopicEnable,
-            int segmentBytes,
-            int indexIntervalBytes,
-            int batchBytesMax,
-            TimestampConfig timestamps,
-            Duration retentionAge,
-            long retentionBytes,
-            long dataBytesMax,
-            long reserveBytes,
-            Duration scrubInterval,
-            Duration flushInterval,
-            int recoveryThreads,
-            ThreadingMode threading,
-            Duration startTimeout,
-            Duration closeTimeout,
-            ControllerConfig controller) {
-        this(builder()
-                .brokerId(brokerId)
-                .dataDirectory(dataDirectory)
-                .coordination(coordination)
-                .coordinationSecurity(coordinationSecurity)
-                .host(host)
-                .advertisedHost(advertisedHost)
-                .port(port)
-                .lanes(lanes)
-                .rack(rack)
-                .sessionTtl(sessionTtl)
-                .replicaLagMax(replicaLagMax)
-                .replicaLagMaxRecords(replicaLagMaxRecords)
-                .onCoordinationLoss(onCoordinationLoss)
-                .minIsr(minIsr)
-                .deleteTopicEnable(deleteTopicEnable)
-                .segmentBytes(segmentBytes)
-                .indexIntervalBytes(indexIntervalBytes)
-                .batchBytesMax(batchBytesMax)
-                .timestamps(defaults -> timestamps)
-                .retentionAge(retentionAge)
-                .retentionBytes(retentionBytes)
-                .dataBytesMax(dataBytesMax)
-                .reserveBytes(reserveBytes)
-                .scrubInterval(scrubInterval)
-                .flushInterval(flushInterval)
-                .recoveryThreads(recoveryThreads)
-                .threading(threading)
-                .startTimeout(startTimeout)
-                .closeTimeout(closeTimeout)
-                .controller(defaults -> controller)
-                .build()
-                .values);
-    }
+    private final Map<String, Object> values;
 
-    /**
-     * Creates a configuration from the values of another. Prefer {@link #builder}.
-     *
-     * @throws IllegalArgumentException listing every invalid or conflicting value
-     */
-    public BrokerConfig {
-        new ConfigRules().check(values.byName);
+    /** The names of the settings that were set explicitly. Equality ignores them. */
+    private final Set<String> given;
+
+    private BrokerConfig(Map<String, Object> values, Set<String> given) {
+        new ConfigRules().check(values);
+        this.values = values;
+        this.given = Set.copyOf(given);
     }
 
     boolean isGiven(BrokerSetting<?> setting) {
-        return values.given.contains(setting.name());
+        return given.contains(setting.name());
     }
 
     <T> BrokerConfig with(BrokerSetting<T> setting, T value) {
-        Values changed = new Values(values.byName, values.given);
-        changed.byName.put(setting.name(), value);
-        return new BrokerConfig(changed);
+        Map<String, Object> changed = new HashMap<>(values);
+        changed.put(setting.name(), value);
+        return new BrokerConfig(changed, given);
     }
 
     /** Returns a builder with default values. */
@@ -154,12 +83,12 @@ public record BrokerConfig(BrokerConfig.Values values) {
 
     /** Returns the broker id. */
     public int brokerId() {
-        return BrokerSetting.BROKER_ID.get(values.byName);
+        return BrokerSetting.BROKER_ID.get(values);
     }
 
     /** Returns the directory that holds the logs. */
     public Path dataDirectory() {
-        return BrokerSetting.DATA_DIRECTORY.get(values.byName);
+        return BrokerSetting.DATA_DIRECTORY.get(values);
     }
 
     /** Returns the URI of the coordination service. A password in it moves to {@link #coordinationSecurity}. */
@@ -168,82 +97,82 @@ public record BrokerConfig(BrokerConfig.Values values) {
     }
 
     private UriLogin login() {
-        return UriLogin.of(BrokerSetting.COORDINATION.get(values.byName));
+        return UriLogin.of(BrokerSetting.COORDINATION.get(values));
     }
 
     /** Returns the credentials and TLS settings for the coordination service. */
     public CoordinationSecurity coordinationSecurity() {
-        return login().addTo(BrokerSetting.COORDINATION_SECURITY.get(values.byName));
+        return login().addTo(BrokerSetting.COORDINATION_SECURITY.get(values));
     }
 
     /** Returns the file with the credentials for the target of a live move; an empty path for the default. */
     public Path coordinationNextFile() {
-        return BrokerSetting.COORDINATION_NEXT_FILE.get(values.byName);
+        return BrokerSetting.COORDINATION_NEXT_FILE.get(values);
     }
 
     /** Returns the security settings for connections with clients and other brokers. */
     public SecurityConfig security() {
-        return BrokerSetting.SECURITY.get(values.byName);
+        return BrokerSetting.SECURITY.get(values);
     }
 
     /** Returns the address to listen on. */
     public String host() {
-        return BrokerSetting.HOST.get(values.byName);
+        return BrokerSetting.HOST.get(values);
     }
 
     /** Returns the address that clients and other brokers connect to. */
     public String advertisedHost() {
-        return BrokerSetting.ADVERTISED_HOST.get(values.byName);
+        return BrokerSetting.ADVERTISED_HOST.get(values);
     }
 
     /** Returns the port that clients and other brokers connect to, or 0 for the bound port. */
     public int advertisedPort() {
-        return BrokerSetting.ADVERTISED_PORT.get(values.byName);
+        return BrokerSetting.ADVERTISED_PORT.get(values);
     }
 
     /** Returns the port for Kafka clients: 0 for any free port, or -1 for none. */
     public int kafkaPort() {
-        return BrokerSetting.KAFKA_PORT.get(values.byName);
+        return BrokerSetting.KAFKA_PORT.get(values);
     }
 
     /** Returns the address that Kafka clients connect to, or an empty string for {@link #advertisedHost}. */
     public String kafkaAdvertisedHost() {
-        return BrokerSetting.KAFKA_ADVERTISED_HOST.get(values.byName);
+        return BrokerSetting.KAFKA_ADVERTISED_HOST.get(values);
     }
 
     /** Returns the port that Kafka clients connect to, or 0 for the bound port. */
     public int kafkaAdvertisedPort() {
-        return BrokerSetting.KAFKA_ADVERTISED_PORT.get(values.byName);
+        return BrokerSetting.KAFKA_ADVERTISED_PORT.get(values);
     }
 
     /** Returns whether Kafka clients create missing topics by using them. */
     public boolean autoCreateTopics() {
-        return BrokerSetting.AUTO_CREATE_TOPICS.get(values.byName);
+        return BrokerSetting.AUTO_CREATE_TOPICS.get(values);
     }
 
     /** Returns the port to listen on. */
     public int port() {
-        return BrokerSetting.PORT.get(values.byName);
+        return BrokerSetting.PORT.get(values);
     }
 
     /** Returns the number of lanes. */
     public int lanes() {
-        return BrokerSetting.LANES.get(values.byName);
+        return BrokerSetting.LANES.get(values);
     }
 
     /** Returns the broker's rack or failure zone. */
     public String rack() {
-        return BrokerSetting.RACK.get(values.byName);
+        return BrokerSetting.RACK.get(values);
     }
 
     /** Returns {@link #RACK_AWARE_REPLICA_SELECTOR}, or an empty string if Kafka consumers read from leaders. */
     public String replicaSelectorClass() {
-        return BrokerSetting.REPLICA_SELECTOR_CLASS.get(values.byName);
+        return BrokerSetting.REPLICA_SELECTOR_CLASS.get(values);
     }
 
     /** Returns the address of the HTTP server, or an empty string if it is off. */
     public String httpListen() {
-        return BrokerSetting.HTTP_LISTEN.get(values.byName);
+        return BrokerSetting.HTTP_LISTEN.get(values);
     }
 
     /** Returns the default of {@link #memoryBytes} divided among so many brokers in this JVM, but at least 16 MiB. */
@@ -256,62 +185,62 @@ public record BrokerConfig(BrokerConfig.Values values) {
 
     /** Returns the heap and direct memory that the broker's budgets share. */
     public long memoryBytes() {
-        return BrokerSetting.MEMORY_BYTES.get(values.byName);
+        return BrokerSetting.MEMORY_BYTES.get(values);
     }
 
     /** Returns the limit on client connections, excluding brokers and embedded clients. */
     public int connectionsMax() {
-        return BrokerSetting.CONNECTIONS_MAX.get(values.byName);
+        return BrokerSetting.CONNECTIONS_MAX.get(values);
     }
 
     /** Returns the limit on client connections from one IP address. */
     public int connectionsPerIpMax() {
-        return BrokerSetting.CONNECTIONS_PER_IP_MAX.get(values.byName);
+        return BrokerSetting.CONNECTIONS_PER_IP_MAX.get(values);
     }
 
     /** Returns how long a client connection without traffic or pending requests stays open. */
     public Duration connectionIdleMax() {
-        return BrokerSetting.CONNECTION_IDLE_MAX.get(values.byName);
+        return BrokerSetting.CONNECTION_IDLE_MAX.get(values);
     }
 
     /** Returns the time limit for the handshake of an accepted connection. */
     public Duration handshakeTimeout() {
-        return BrokerSetting.HANDSHAKE_TIMEOUT.get(values.byName);
+        return BrokerSetting.HANDSHAKE_TIMEOUT.get(values);
     }
 
     /** Returns how long a peer may take to send one request or to read one reply. */
     public Duration transferTimeout() {
-        return BrokerSetting.TRANSFER_TIMEOUT.get(values.byName);
+        return BrokerSetting.TRANSFER_TIMEOUT.get(values);
     }
 
     /** Returns the heap budget for partly received client requests. */
     public long requestMemoryBytes() {
-        return BrokerSetting.REQUEST_MEMORY_BYTES.get(values.byName);
+        return BrokerSetting.REQUEST_MEMORY_BYTES.get(values);
     }
 
     /** Returns the session timeout after which an unresponsive broker's partitions fail over. */
     public Duration sessionTtl() {
-        return BrokerSetting.SESSION_TTL.get(values.byName);
+        return BrokerSetting.SESSION_TTL.get(values);
     }
 
     /** Returns how long another broker may be silent before it is suspected; {@link LogConfig#FOREVER} if off. */
     public Duration brokerSilenceMax() {
-        return BrokerSetting.BROKER_SILENCE_MAX.get(values.byName);
+        return BrokerSetting.BROKER_SILENCE_MAX.get(values);
     }
 
     /** Returns how long a follower may lag before it is removed from the ISR. */
     public Duration replicaLagMax() {
-        return BrokerSetting.REPLICA_LAG_MAX.get(values.byName);
+        return BrokerSetting.REPLICA_LAG_MAX.get(values);
     }
 
     /** Returns how many records a follower may lag before it is removed from the ISR. */
     public long replicaLagMaxRecords() {
-        return BrokerSetting.REPLICA_LAG_MAX_RECORDS.get(values.byName);
+        return BrokerSetting.REPLICA_LAG_MAX_RECORDS.get(values);
     }
 
     /** Returns how many bytes per second this broker may send to replicas that are being added. */
     public long replicationThrottleBytes() {
-        return BrokerSetting.REPLICATION_THROTTLE_BYTES.get(values.byName);
+        return BrokerSetting.REPLICATION_THROTTLE_BYTES.get(values);
     }
 
     /**
@@ -323,188 +252,175 @@ public record BrokerConfig(BrokerConfig.Values values) {
     }
 
     OutagePolicy outagePolicy() {
-        return BrokerSetting.ON_COORDINATION_LOSS.get(values.byName);
+        return BrokerSetting.ON_COORDINATION_LOSS.get(values);
     }
 
     /** Returns the default min ISR of new topics. */
     public int minIsr() {
-        return BrokerSetting.MIN_ISR.get(values.byName);
+        return BrokerSetting.MIN_ISR.get(values);
     }
 
     /** Returns the default partition count of new topics. */
     public int defaultPartitions() {
-        return BrokerSetting.DEFAULT_PARTITIONS.get(values.byName);
+        return BrokerSetting.DEFAULT_PARTITIONS.get(values);
     }
 
     /** Returns the default replication factor of new topics; below 1 if it depends on the number of brokers. */
     public int defaultReplicationFactor() {
-        return BrokerSetting.DEFAULT_REPLICATION_FACTOR.get(values.byName);
+        return BrokerSetting.DEFAULT_REPLICATION_FACTOR.get(values);
     }
 
     /** Returns the topic settings that are stored with each new topic that does not set them. */
     public Map<String, String> topicDefaults() {
-        return BrokerSetting.TOPIC_DEFAULTS.get(values.byName);
+        return BrokerSetting.TOPIC_DEFAULTS.get(values);
     }
 
     /** Returns whether topics may be deleted. */
     public boolean deleteTopicEnable() {
-        return BrokerSetting.DELETE_TOPIC_ENABLE.get(values.byName);
+        return BrokerSetting.DELETE_TOPIC_ENABLE.get(values);
     }
 
     /** Returns how long a consumer group without members or commits keeps its offsets. */
     public Duration offsetsRetention() {
-        return BrokerSetting.OFFSETS_RETENTION.get(values.byName);
+        return BrokerSetting.OFFSETS_RETENTION.get(values);
     }
 
     /** Returns how long the first rebalance of an empty consumer group waits for another member. */
     public Duration groupInitialRebalanceDelay() {
-        return BrokerSetting.GROUP_INITIAL_REBALANCE_DELAY.get(values.byName);
+        return BrokerSetting.GROUP_INITIAL_REBALANCE_DELAY.get(values);
     }
 
     /** Returns the session timeout of Kafka consumers with {@code group.protocol=consumer}. */
     public Duration groupConsumerSessionTimeout() {
-        return BrokerSetting.GROUP_CONSUMER_SESSION_TIMEOUT.get(values.byName);
+        return BrokerSetting.GROUP_CONSUMER_SESSION_TIMEOUT.get(values);
     }
 
     /** Returns the heartbeat interval of Kafka consumers with {@code group.protocol=consumer}. */
     public Duration groupConsumerHeartbeatInterval() {
-        return BrokerSetting.GROUP_CONSUMER_HEARTBEAT_INTERVAL.get(values.byName);
+        return BrokerSetting.GROUP_CONSUMER_HEARTBEAT_INTERVAL.get(values);
     }
 
     /** Returns the limit on the estimated heap use of consumer groups and their offsets. */
     public long groupMemoryBytes() {
-        return BrokerSetting.GROUP_MEMORY_BYTES.get(values.byName);
+        return BrokerSetting.GROUP_MEMORY_BYTES.get(values);
     }
 
     /** Returns how long a transactional id is kept after its last use. */
     public Duration transactionalIdExpiration() {
-        return BrokerSetting.TRANSACTIONAL_ID_EXPIRATION.get(values.byName);
+        return BrokerSetting.TRANSACTIONAL_ID_EXPIRATION.get(values);
     }
 
     /** Returns the limit on the estimated heap use of transactional ids. */
     public long transactionalIdMemoryBytes() {
-        return BrokerSetting.TRANSACTIONAL_ID_MEMORY_BYTES.get(values.byName);
+        return BrokerSetting.TRANSACTIONAL_ID_MEMORY_BYTES.get(values);
     }
 
     /** Returns the size of a log segment. */
     public int segmentBytes() {
-        return BrokerSetting.SEGMENT_BYTES.get(values.byName);
+        return BrokerSetting.SEGMENT_BYTES.get(values);
     }
 
     /** Returns the number of log bytes between index entries. */
     public int indexIntervalBytes() {
-        return BrokerSetting.INDEX_INTERVAL_BYTES.get(values.byName);
+        return BrokerSetting.INDEX_INTERVAL_BYTES.get(values);
     }
 
     /** Returns the maximum size of a record batch. */
     public int batchBytesMax() {
-        return BrokerSetting.BATCH_BYTES_MAX.get(values.byName);
+        return BrokerSetting.BATCH_BYTES_MAX.get(values);
     }
 
     /** Returns the record timestamp settings. */
     public TimestampConfig timestamps() {
-        return BrokerSetting.TIMESTAMPS.get(values.byName);
+        return BrokerSetting.TIMESTAMPS.get(values);
     }
 
     /** Returns how long records are retained. */
     public Duration retentionAge() {
-        return BrokerSetting.RETENTION_AGE.get(values.byName);
+        return BrokerSetting.RETENTION_AGE.get(values);
     }
 
     /** Returns the bytes per partition that size-based retention keeps at least. */
     public long retentionBytes() {
-        return BrokerSetting.RETENTION_BYTES.get(values.byName);
+        return BrokerSetting.RETENTION_BYTES.get(values);
     }
 
     /** Returns the total size of all logs above which the oldest segments are deleted. */
     public long dataBytesMax() {
-        return BrokerSetting.DATA_BYTES_MAX.get(values.byName);
+        return BrokerSetting.DATA_BYTES_MAX.get(values);
     }
 
     /** Returns the free disk space to reserve. */
     public long reserveBytes() {
-        return BrokerSetting.RESERVE_BYTES.get(values.byName);
+        return BrokerSetting.RESERVE_BYTES.get(values);
     }
 
     /** Returns the maximum heap for the key map and the buffers of compaction. */
     public int cleanerMemoryBytes() {
-        return BrokerSetting.CLEANER_MEMORY_BYTES.get(values.byName);
+        return BrokerSetting.CLEANER_MEMORY_BYTES.get(values);
     }
 
     /** Returns the period in which all segments are checked for corruption. */
     public Duration scrubInterval() {
-        return BrokerSetting.SCRUB_INTERVAL.get(values.byName);
+        return BrokerSetting.SCRUB_INTERVAL.get(values);
     }
 
     /** Returns the time after which appended records are fsynced. */
     public Duration flushInterval() {
-        return BrokerSetting.FLUSH_INTERVAL.get(values.byName);
+        return BrokerSetting.FLUSH_INTERVAL.get(values);
     }
 
     /** Returns the unflushed bytes at which a log is fsynced in the background. */
     public long flushBytes() {
-        return BrokerSetting.FLUSH_BYTES.get(values.byName);
+        return BrokerSetting.FLUSH_BYTES.get(values);
     }
 
     /** Returns the number of logs recovered in parallel after an unclean shutdown. */
     public int recoveryThreads() {
-        return BrokerSetting.RECOVERY_THREADS.get(values.byName);
+        return BrokerSetting.RECOVERY_THREADS.get(values);
     }
 
     /** Returns the threading mode. */
     public ThreadingMode threading() {
-        return BrokerSetting.THREADING.get(values.byName);
+        return BrokerSetting.THREADING.get(values);
     }
 
     /** Returns how long an idle lane or embedded client yields before it parks. */
     public Duration idleYield() {
-        return BrokerSetting.IDLE_YIELD.get(values.byName);
+        return BrokerSetting.IDLE_YIELD.get(values);
     }
 
     /** Returns the startup timeout, which excludes log recovery. */
     public Duration startTimeout() {
-        return BrokerSetting.START_TIMEOUT.get(values.byName);
+        return BrokerSetting.START_TIMEOUT.get(values);
     }
 
     /** Returns the timeout of each shutdown step. */
     public Duration closeTimeout() {
-        return BrokerSetting.CLOSE_TIMEOUT.get(values.byName);
+        return BrokerSetting.CLOSE_TIMEOUT.get(values);
     }
 
     /** Returns the controller settings. */
     public ControllerConfig controller() {
-        return BrokerSetting.CONTROLLER.get(values.byName);
+        return BrokerSetting.CONTROLLER.get(values);
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof BrokerConfig that && values.equals(that.values);
+    }
+
+    @Override
+    public int hashCode() {
+        return values.hashCode();
     }
 
     @Override
     public String toString() {
         return BrokerSetting.all().stream()
                 .map(setting -> setting.name() + "="
-                        + (setting.equals(BrokerSetting.COORDINATION) ? coordination() : setting.get(values.byName)))
+                        + (setting.equals(BrokerSetting.COORDINATION) ? coordination() : setting.get(values)))
                 .collect(Collectors.joining(", ", "BrokerConfig[", "]"));
-    }
-
-    /** The immutable values of all settings. Read them through the accessors of {@link BrokerConfig}. */
-    public static final class Values {
-        private final Map<String, Object> byName;
-
-        /** The settings that were set explicitly. Equality ignores it. */
-        private final Set<String> given;
-
-        private Values(Map<String, Object> byName, Set<String> given) {
-            this.byName = new HashMap<>(byName);
-            this.given = Set.copyOf(given);
-        }
-
-        @Override
-        public boolean equals(@Nullable Object other) {
-            return other instanceof Values that && byName.equals(that.byName);
-        }
-
-        @Override
-        public int hashCode() {
-            return byName.hashCode();
-        }
     }
 
     /** Builds a {@link BrokerConfig}. Not thread-safe. */
@@ -1012,7 +928,7 @@ public record BrokerConfig(BrokerConfig.Values values) {
             Map<String, Object> resolved = new HashMap<>(values);
             resolved.replace(BrokerSetting.ADVERTISED_HOST.name(), "", DefaultHost.advertised(values));
             BrokerSetting.deriveDefaults(resolved, given);
-            return new BrokerConfig(new Values(resolved, given));
+            return new BrokerConfig(resolved, given);
         }
     }
 }

@@ -140,9 +140,7 @@ public interface Admin {
      * @throws IllegalArgumentException if a broker with replicas is down, or there are too few brokers
      * @throws TidemarkException after the options' timeout, or if no move could proceed for 30 seconds
      */
-    default MoveProgress rebalance(MoveOptions options) {
-        throw Unimplemented.method(Admin.class, "rebalance", this);
-    }
+    MoveProgress rebalance(MoveOptions options);
 
     /**
      * Moves all replicas off brokers, including those of internal topics, and retires the brokers. Blocks until then.
@@ -155,9 +153,7 @@ public interface Admin {
      * @throws IllegalArgumentException if too few brokers would remain for a topic
      * @throws TidemarkException if a broker is unknown, the drain is cancelled, or as for {@link #rebalance}
      */
-    default MoveProgress drainBrokers(List<Integer> brokers, MoveOptions options) {
-        throw Unimplemented.method(Admin.class, "drainBrokers", this);
-    }
+    MoveProgress drainBrokers(List<Integer> brokers, MoveOptions options);
 
     /**
      * Puts a draining or retired broker back in service, and cancels the reassignments that are removing a draining
@@ -165,14 +161,10 @@ public interface Admin {
      *
      * @throws TidemarkException if the broker is unknown
      */
-    default void cancelDrain(int broker) {
-        throw Unimplemented.method(Admin.class, "cancelDrain", this);
-    }
+    void cancelDrain(int broker);
 
     /** Returns the brokers that are being drained, and the retired ones that are still running, sorted by id. */
-    default Map<Integer, DrainState> drainedBrokers() {
-        return Map.of();
-    }
+    Map<Integer, DrainState> drainedBrokers();
 
     /**
      * Adds or removes replicas until each partition of a topic has {@code factor}. Blocks until then. Repeat it after a
@@ -183,9 +175,7 @@ public interface Admin {
      * @throws IllegalArgumentException if there are too few brokers, or the factor would fall below min ISR
      * @throws TidemarkException as for {@link #rebalance}
      */
-    default MoveProgress setReplicationFactor(String topic, int factor, MoveOptions options) {
-        throw Unimplemented.method(Admin.class, "setReplicationFactor", this);
-    }
+    MoveProgress setReplicationFactor(String topic, int factor, MoveOptions options);
 
     /**
      * Starts reassignments, or replaces the targets of those in progress. Returns once they are stored in the partition
@@ -213,19 +203,13 @@ public interface Admin {
      *
      * @param bytesPerSecond 1 or more; {@link Long#MAX_VALUE} for no limit
      */
-    default void setReplicationThrottle(long bytesPerSecond) {
-        throw Unimplemented.method(Admin.class, "setReplicationThrottle", this);
-    }
+    void setReplicationThrottle(long bytesPerSecond);
 
     /** Removes the limit of {@link #setReplicationThrottle}, so that each broker's own setting applies again. */
-    default void clearReplicationThrottle() {
-        throw Unimplemented.method(Admin.class, "clearReplicationThrottle", this);
-    }
+    void clearReplicationThrottle();
 
     /** Returns the limit of {@link #setReplicationThrottle} in bytes per second, or empty if none is set. */
-    default OptionalLong replicationThrottle() {
-        return OptionalLong.empty();
-    }
+    OptionalLong replicationThrottle();
 
     /**
      * Moves leadership to each partition's preferred leader, the first assigned replica, if it is live and in sync.
@@ -266,9 +250,7 @@ public interface Admin {
      *
      * @return the topic that stores consumer groups, or nothing if groups were never used
      */
-    default List<TopicDescription> describeInternalTopics() {
-        return List.of();
-    }
+    List<TopicDescription> describeInternalTopics();
 
     /** Returns the live brokers and the controller, from one broker's current metadata. */
     ClusterDescription describeCluster();
@@ -283,17 +265,13 @@ public interface Admin {
      * @param topics the topic names; empty for those of {@link #listTopics()}
      * @throws UnknownTopicException if a named topic does not exist
      */
-    default List<TopicUsage> topicUsage(List<String> topics) {
-        throw Unimplemented.method(Admin.class, "topicUsage", this);
-    }
+    List<TopicUsage> topicUsage(List<String> topics);
 
     /**
      * Returns the disk space of the live brokers, and an entry for each broker that is down and has replicas, sorted by
      * id. Figures can be unknown as for {@link #topicUsage}.
      */
-    default List<BrokerUsage> brokerUsage() {
-        throw Unimplemented.method(Admin.class, "brokerUsage", this);
-    }
+    List<BrokerUsage> brokerUsage();
 
     /**
      * Fetches a broker's counters.
@@ -312,9 +290,7 @@ public interface Admin {
      *     empty for release 0.5 or earlier
      * @throws TidemarkException if the broker is unknown or does not reply
      */
-    default Optional<String> brokerRelease(int brokerId) {
-        throw Unimplemented.method(Admin.class, "brokerRelease", this);
-    }
+    Optional<String> brokerRelease(int brokerId);
 
     /**
      * Asks a broker for the members of the embedded ZooKeeper. The broker need not run one of them.
@@ -323,9 +299,7 @@ public interface Admin {
      * @return the members and their states; empty with any other coordination service, and from an earlier release
      * @throws TidemarkException if the broker is unknown or does not reply
      */
-    default List<EnsembleMember> ensembleMembers(int brokerId) {
-        throw Unimplemented.method(Admin.class, "ensembleMembers", this);
-    }
+    List<EnsembleMember> ensembleMembers(int brokerId);
 
     /**
      * Permanently deletes a partition's records below an offset, and waits until all in-sync replicas have done so.
@@ -343,33 +317,23 @@ public interface Admin {
      * @return the log start offset, which is higher than requested if those records were already deleted
      * @throws TidemarkException with the reason {@code OFFSET_OUT_OF_RANGE} if the offset is above the end offset
      */
-    default long deleteRecords(String topic, int partition, long beforeOffset) {
-        throw Unimplemented.method(Admin.class, "deleteRecords", this);
-    }
+    long deleteRecords(String topic, int partition, long beforeOffset);
 
     /** Returns the ids of all consumer groups, sorted. */
-    default List<String> listConsumerGroups() {
-        throw Unimplemented.method(Admin.class, "listConsumerGroups", this);
-    }
+    List<String> listConsumerGroups();
 
     /** Returns the lag of all consumer groups. Figures can be unknown as for {@link #topicUsage}. */
-    default ConsumerGroupLags consumerGroupLags() {
-        throw Unimplemented.method(Admin.class, "consumerGroupLags", this);
-    }
+    ConsumerGroupLags consumerGroupLags();
 
     /**
      * Returns a group's state, members and committed offsets.
      *
      * @throws TidemarkException with the reason {@code GROUP_ID_NOT_FOUND} if the group does not exist
      */
-    default ConsumerGroupDescription describeConsumerGroup(String groupId) {
-        throw Unimplemented.method(Admin.class, "describeConsumerGroup", this);
-    }
+    ConsumerGroupDescription describeConsumerGroup(String groupId);
 
     /** Returns a group's committed offsets for existing topics. An unknown group has none. */
-    default Map<TopicPartition, OffsetAndMetadata> listConsumerGroupOffsets(String groupId) {
-        throw Unimplemented.method(Admin.class, "listConsumerGroupOffsets", this);
-    }
+    Map<TopicPartition, OffsetAndMetadata> listConsumerGroupOffsets(String groupId);
 
     /**
      * Sets committed offsets, and creates the group if necessary. The offsets are not checked against the logs.
@@ -377,9 +341,7 @@ public interface Admin {
      * @throws UnknownTopicException if a partition does not exist
      * @throws TidemarkException with the reason {@code NON_EMPTY_GROUP} if the group has members
      */
-    default void alterConsumerGroupOffsets(String groupId, Map<TopicPartition, OffsetAndMetadata> offsets) {
-        throw Unimplemented.method(Admin.class, "alterConsumerGroupOffsets", this);
-    }
+    void alterConsumerGroupOffsets(String groupId, Map<TopicPartition, OffsetAndMetadata> offsets);
 
     /**
      * Deletes a group's committed offsets for some partitions. The group may have members that read other topics.
@@ -388,9 +350,7 @@ public interface Admin {
      * @throws TidemarkException with the reason {@code GROUP_ID_NOT_FOUND}, or with {@code NON_EMPTY_GROUP} if a member
      *     reads one of the topics or is not a consumer; no offset is deleted then
      */
-    default void deleteConsumerGroupOffsets(String groupId, Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Admin.class, "deleteConsumerGroupOffsets", this);
-    }
+    void deleteConsumerGroupOffsets(String groupId, Collection<TopicPartition> partitions);
 
     /**
      * Deletes a group and its committed offsets.
@@ -398,42 +358,30 @@ public interface Admin {
      * @throws TidemarkException with the reason {@code NON_EMPTY_GROUP} if the group has members, or {@code
      *     GROUP_ID_NOT_FOUND}
      */
-    default void deleteConsumerGroup(String groupId) {
-        throw Unimplemented.method(Admin.class, "deleteConsumerGroup", this);
-    }
+    void deleteConsumerGroup(String groupId);
 
     /**
      * Returns the transactional ids that the brokers remember, in order, without their partitions.
      *
      * @throws TidemarkException if there are more than 100,000; use {@link #forEachTransaction} then
      */
-    default List<TransactionDescription> listTransactions() {
-        throw Unimplemented.method(Admin.class, "listTransactions", this);
-    }
+    List<TransactionDescription> listTransactions();
 
     /** Returns the ids whose transaction has not completed, in order, without their partitions. */
-    default List<TransactionDescription> listOpenTransactions() {
-        return listTransactions().stream()
-                .filter(each -> each.startedAt() != null)
-                .toList();
-    }
+    List<TransactionDescription> listOpenTransactions();
 
     /**
      * Passes each transactional id to the action, in no order and without its partitions. Holds only a page of ids at a
      * time, and the timeout applies to each page. An id that is used meanwhile can be passed again.
      */
-    default void forEachTransaction(java.util.function.Consumer<TransactionDescription> action) {
-        listTransactions().forEach(action);
-    }
+    void forEachTransaction(java.util.function.Consumer<TransactionDescription> action);
 
     /**
      * Describes the last transaction of an id.
      *
      * @throws TidemarkException with the reason {@code UNKNOWN_TRANSACTIONAL_ID}
      */
-    default TransactionDescription describeTransaction(String transactionalId) {
-        throw Unimplemented.method(Admin.class, "describeTransaction", this);
-    }
+    TransactionDescription describeTransaction(String transactionalId);
 
     /**
      * Aborts the open transaction of an id in all its partitions, as its timeout would.
@@ -441,7 +389,5 @@ public interface Admin {
      * @throws TidemarkException with the reason {@code UNKNOWN_TRANSACTIONAL_ID}, or {@code INVALID_TRANSACTION_STATE}
      *     if the last transaction is committed or there has been none
      */
-    default void abortTransaction(String transactionalId) {
-        throw Unimplemented.method(Admin.class, "abortTransaction", this);
-    }
+    void abortTransaction(String transactionalId);
 }

@@ -130,14 +130,10 @@ public interface Client extends AutoCloseable {
      *
      * @param group the consumer group, whose listeners share the topic's partitions
      */
-    default <T> Listener.Builder<T> listen(Topic<T> topic, String group) {
-        throw Unimplemented.method(Client.class, "listen", this);
-    }
+    <T> Listener.Builder<T> listen(Topic<T> topic, String group);
 
     /** Returns the status of each listener of this client that is neither closed nor stopped. Never blocks. */
-    default List<ListenerStatus> listeners() {
-        return List.of();
-    }
+    List<ListenerStatus> listeners();
 
     /**
      * Sends back the {@linkplain DeadLetter dead letters} that a topic has now, and deletes each once its copy is
@@ -147,38 +143,30 @@ public interface Client extends AutoCloseable {
      * @throws AuthorizationException if the client may not read or delete the dead letters; nothing was sent then
      * @throws TidemarkException at the first record that is not a dead letter, or cannot be sent or deleted
      */
-    default long resendDeadLetters(String topic, ResendOptions options) {
-        throw Unimplemented.method(Client.class, "resendDeadLetters", this);
-    }
+    long resendDeadLetters(String topic, ResendOptions options);
 
     /** Returns the admin interface, which is valid until the client is closed. */
     Admin admin();
 
     /**
      * Returns a snapshot of the metrics of this client's producers and consumers. Never blocks, and also works in a
-     * callback and after a close. The default method, which serves other implementations, returns none.
+     * callback and after a close.
      */
-    default List<Metric> metrics() {
-        return List.of();
-    }
+    List<Metric> metrics();
 
     /**
      * Returns whether one of the client's threads has failed, which is permanent: every incomplete and later call then
      * fails with {@link ClientClosedException}. A passing lack of memory or an unreachable cluster is not a failure.
-     * The default method, which serves other implementations, returns false.
      */
-    default boolean isFailed() {
-        return false;
-    }
+    boolean isFailed();
 
     /**
      * Adds a listener that is called once if the client {@linkplain #isFailed() fails}, after its incomplete calls have
      * failed, or at once if that has happened. It may close the client and connect another. What it throws is logged.
-     * The default method, which serves other implementations, does nothing.
      *
      * @param listener receives an exception whose cause is the failure
      */
-    default void onFailure(java.util.function.Consumer<ClientClosedException> listener) {}
+    void onFailure(java.util.function.Consumer<ClientClosedException> listener);
 
     /**
      * Calls {@link #close(Duration)} with 5 seconds.
@@ -190,14 +178,11 @@ public interface Client extends AutoCloseable {
      * Closes the listeners, whose running handlers get up to the timeout to finish. Then flushes and closes the
      * producers. Then closes the consumers, the connections and the client thread. A callback that still blocks is
      * interrupted, and delays the return by 4 seconds at most. Members of a group get up to 5 more seconds to leave it.
-     * Idempotent. Must not be called from a callback. The default method, which serves other implementations, calls
-     * {@link #close()}.
+     * Idempotent. Must not be called from a callback.
      *
      * <p>The listeners get 2 more seconds for their commits, and the timeout starts again for the producers.
      *
      * @param timeout the time after which incomplete sends fail with {@link ClientClosedException}; zero or more
      */
-    default void close(Duration timeout) {
-        close();
-    }
+    void close(Duration timeout);
 }

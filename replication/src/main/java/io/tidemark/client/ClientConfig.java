@@ -44,35 +44,6 @@ public record ClientConfig(
         }
     }
 
-    /** Creates a configuration that does not yield before parking. */
-    public ClientConfig(
-            Duration connectTimeout,
-            Duration requestTimeout,
-            CoordinationSecurity coordinationSecurity,
-            SecurityConfig security,
-            long prefetchBytes) {
-        this(connectTimeout, requestTimeout, coordinationSecurity, security, prefetchBytes, Duration.ZERO);
-    }
-
-    /** Creates a configuration with the default prefetch limit. */
-    public ClientConfig(
-            Duration connectTimeout,
-            Duration requestTimeout,
-            CoordinationSecurity coordinationSecurity,
-            SecurityConfig security) {
-        this(
-                connectTimeout,
-                requestTimeout,
-                coordinationSecurity,
-                security,
-                ClientSetting.PREFETCH_BYTES.defaultValue());
-    }
-
-    /** Creates a configuration for brokers without security. */
-    public ClientConfig(Duration connectTimeout, Duration requestTimeout, CoordinationSecurity coordinationSecurity) {
-        this(connectTimeout, requestTimeout, coordinationSecurity, SecurityConfig.none());
-    }
-
     /** Returns a builder with default values. */
     public static Builder builder() {
         return new Builder();

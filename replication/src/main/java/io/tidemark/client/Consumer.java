@@ -55,16 +55,12 @@ public interface Consumer extends AutoCloseable {
      * @param partitions the new assignment; empty means none
      * @throws IllegalStateException if the consumer is subscribed
      */
-    default void assign(Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Consumer.class, "assign", this);
-    }
+    void assign(Collection<TopicPartition> partitions);
 
     /**
      * Returns the assigned partitions. In a group, they change during {@code poll}.
      */
-    default Set<TopicPartition> assignment() {
-        throw Unimplemented.method(Consumer.class, "assignment", this);
-    }
+    Set<TopicPartition> assignment();
 
     /**
      * Subscribes without a listener; see {@link #subscribe(Collection)}.
@@ -91,23 +87,17 @@ public interface Consumer extends AutoCloseable {
      *     rebalance pauses the whole group
      * @throws IllegalStateException if there is no group id, or partitions were assigned with {@code assign}
      */
-    default void subscribe(Collection<String> topics, ConsumerRebalanceListener listener) {
-        throw Unimplemented.method(Consumer.class, "subscribe", this);
-    }
+    void subscribe(Collection<String> topics, ConsumerRebalanceListener listener);
 
     /**
      * Returns the subscribed topics.
      */
-    default Set<String> subscription() {
-        throw Unimplemented.method(Consumer.class, "subscription", this);
-    }
+    Set<String> subscription();
 
     /**
      * Leaves the group and clears the subscription and the assignment.
      */
-    default void unsubscribe() {
-        throw Unimplemented.method(Consumer.class, "unsubscribe", this);
-    }
+    void unsubscribe();
 
     /**
      * Stores the positions of all assigned partitions for the group, and waits until they are replicated. In a {@link
@@ -121,9 +111,7 @@ public interface Consumer extends AutoCloseable {
      *     allowed group are stored, and the message names the other topics
      * @throws IllegalStateException if there is no group id
      */
-    default void commit() {
-        throw Unimplemented.method(Consumer.class, "commit", this);
-    }
+    void commit();
 
     /**
      * Like {@link #commit()}, with explicit offsets. An offset without a leader epoch gets that of the record before
@@ -131,9 +119,7 @@ public interface Consumer extends AutoCloseable {
      *
      * @param offsets for each partition, the offset of the next record to read
      */
-    default void commit(Map<TopicPartition, OffsetAndMetadata> offsets) {
-        throw Unimplemented.method(Consumer.class, "commit", this);
-    }
+    void commit(Map<TopicPartition, OffsetAndMetadata> offsets);
 
     /**
      * Like {@link #commit()}, without waiting. A consumer's commits are sent in the order of the calls. While
@@ -141,17 +127,13 @@ public interface Consumer extends AutoCloseable {
      *
      * @return the committed offsets; completes on the client's thread, so attached stages must not block
      */
-    default CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitAsync() {
-        throw Unimplemented.method(Consumer.class, "commitAsync", this);
-    }
+    CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitAsync();
 
     /**
      * Like {@link #commitAsync()}, with explicit offsets.
      */
-    default CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitAsync(
-            Map<TopicPartition, OffsetAndMetadata> offsets) {
-        throw Unimplemented.method(Consumer.class, "commitAsync", this);
-    }
+    CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitAsync(
+            Map<TopicPartition, OffsetAndMetadata> offsets);
 
     /**
      * Queries the group's committed offsets.
@@ -160,9 +142,7 @@ public interface Consumer extends AutoCloseable {
      * @return the offsets, without the partitions that have none
      * @throws IllegalStateException if there is no group id
      */
-    default Map<TopicPartition, OffsetAndMetadata> committed(Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Consumer.class, "committed", this);
-    }
+    Map<TopicPartition, OffsetAndMetadata> committed(Collection<TopicPartition> partitions);
 
     /**
      * Sets the position of a partition. Takes effect at once, also in a {@link RecordHandler}. If the topic was
@@ -185,9 +165,7 @@ public interface Consumer extends AutoCloseable {
     /**
      * Seeks to a stored offset. If it has a leader epoch, {@code poll} reports a loss of the records before it.
      */
-    default void seek(TopicPartition partition, OffsetAndMetadata offset) {
-        seek(partition, offset.offset());
-    }
+    void seek(TopicPartition partition, OffsetAndMetadata offset);
 
     /** Seeks to the log start offset of each assigned partition. */
     void seekToBeginning();
@@ -195,9 +173,7 @@ public interface Consumer extends AutoCloseable {
     /**
      * Like {@link #seekToBeginning()}, for these assigned partitions only; empty means none.
      */
-    default void seekToBeginning(Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Consumer.class, "seekToBeginning", this);
-    }
+    void seekToBeginning(Collection<TopicPartition> partitions);
 
     /** Seeks to the {@linkplain #endOffsets end} of each assigned partition, as of some point during this call. */
     void seekToEnd();
@@ -205,17 +181,13 @@ public interface Consumer extends AutoCloseable {
     /**
      * Like {@link #seekToEnd()}, for these assigned partitions only; empty means none.
      */
-    default void seekToEnd(Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Consumer.class, "seekToEnd", this);
-    }
+    void seekToEnd(Collection<TopicPartition> partitions);
 
     /**
      * Seeks each assigned partition to the group's committed offset, or without one to where the reset policy starts. A
      * partition whose offset is in an open transaction waits for its outcome.
      */
-    default void seekToCommitted() {
-        throw Unimplemented.method(Consumer.class, "seekToCommitted", this);
-    }
+    void seekToCommitted();
 
     /**
      * Returns the positions that are known, for {@link Producer#sendOffsets}. Does not block, and changes nothing.
@@ -229,31 +201,23 @@ public interface Consumer extends AutoCloseable {
      *
      * @throws IllegalStateException if the consumer has no group id, or commits automatically
      */
-    default GroupPositions groupPositions() {
-        throw Unimplemented.method(Consumer.class, "groupPositions", this);
-    }
+    GroupPositions groupPositions();
 
     /**
      * Seeks each assigned partition to its first record with this timestamp or a later one, or else to its end.
      */
-    default void seekToTime(Instant time) {
-        throw Unimplemented.method(Consumer.class, "seekToTime", this);
-    }
+    void seekToTime(Instant time);
 
     /**
      * Queries the log start offsets of any partitions, assigned or not.
      */
-    default Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Consumer.class, "beginningOffsets", this);
-    }
+    Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions);
 
     /**
      * Queries the high watermarks of any partitions, assigned or not. This is not a read barrier: a leader that was
      * replaced without knowing it reports an end below acknowledged records. Use {@link #readBarrier} to cover them.
      */
-    default Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Consumer.class, "endOffsets", this);
-    }
+    Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
 
     /**
      * Returns for each partition an end offset above every record that was committed before this call, and so above
@@ -274,18 +238,14 @@ public interface Consumer extends AutoCloseable {
      * @throws BackPressureException if this consumer has 65,536 incomplete barriers, counting each partition
      * @throws TidemarkException after the request timeout, or at once if an in-sync replica's broker is too old
      */
-    default Map<TopicPartition, Long> readBarrier(Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Consumer.class, "readBarrier", this);
-    }
+    Map<TopicPartition, Long> readBarrier(Collection<TopicPartition> partitions);
 
     /**
      * Like {@link #readBarrier}, without waiting. May also be called from a callback.
      *
      * @return the offsets or the failure; completes on the client's thread, so attached stages must not block
      */
-    default CompletableFuture<Map<TopicPartition, Long>> readBarrierAsync(Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Consumer.class, "readBarrierAsync", this);
-    }
+    CompletableFuture<Map<TopicPartition, Long>> readBarrierAsync(Collection<TopicPartition> partitions);
 
     /**
      * Finds in each partition the first committed record whose timestamp is at or after the given one.
@@ -293,9 +253,7 @@ public interface Consumer extends AutoCloseable {
      * @param timestamps epoch milliseconds, 0 or more, for any partitions, assigned or not
      * @return the records found, without the partitions that have none
      */
-    default Map<TopicPartition, OffsetAndTimestamp> offsetsForTimes(Map<TopicPartition, Long> timestamps) {
-        throw Unimplemented.method(Consumer.class, "offsetsForTimes", this);
-    }
+    Map<TopicPartition, OffsetAndTimestamp> offsetsForTimes(Map<TopicPartition, Long> timestamps);
 
     /**
      * Stops delivering the records and errors of partitions, at once. A partition stays paused through a rebalance that
@@ -303,33 +261,25 @@ public interface Consumer extends AutoCloseable {
      *
      * @throws IllegalStateException if a partition is not assigned
      */
-    default void pause(Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Consumer.class, "pause", this);
-    }
+    void pause(Collection<TopicPartition> partitions);
 
     /**
      * Resumes paused partitions at their positions.
      *
      * @throws IllegalStateException if a partition is not assigned
      */
-    default void resume(Collection<TopicPartition> partitions) {
-        throw Unimplemented.method(Consumer.class, "resume", this);
-    }
+    void resume(Collection<TopicPartition> partitions);
 
     /**
      * Returns the paused partitions.
      */
-    default Set<TopicPartition> paused() {
-        throw Unimplemented.method(Consumer.class, "paused", this);
-    }
+    Set<TopicPartition> paused();
 
     /**
      * Makes the current or else the next {@code poll}, or wait for a broker, throw {@link WakeupException}.
      * Thread-safe.
      */
-    default void wakeup() {
-        throw Unimplemented.method(Consumer.class, "wakeup", this);
-    }
+    void wakeup();
 
     /**
      * Waits for records and returns copies of those available. A partition's error is thrown again by later polls
@@ -385,17 +335,13 @@ public interface Consumer extends AutoCloseable {
      * Like {@link #position(TopicPartition)}, with the leader epoch of the record before the position, or -1 if that is
      * unknown. Store both and pass them to {@link #seek(TopicPartition, OffsetAndMetadata)} after a restart.
      */
-    default OffsetAndMetadata positionWithEpoch(TopicPartition partition) {
-        return new OffsetAndMetadata(position(partition));
-    }
+    OffsetAndMetadata positionWithEpoch(TopicPartition partition);
 
     /**
      * Like {@link #close()}, without an automatic commit and without calling the rebalance listener. Call it when
      * records of the last poll were not processed. A later {@code close} does nothing.
      */
-    default void closeWithoutCommit() {
-        throw Unimplemented.method(Consumer.class, "closeWithoutCommit", this);
-    }
+    void closeWithoutCommit();
 
     /**
      * Finishes commits in flight, leaves the group and releases the buffers. With automatic commits, it first commits

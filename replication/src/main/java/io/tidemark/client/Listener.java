@@ -42,41 +42,29 @@ public interface Listener extends AutoCloseable {
      * Returns how many records wait for a {@linkplain Builder#retryAfter delayed retry} by this member. They are
      * counted once a second, and the sum over all members is that of the group. Never blocks.
      */
-    default long waiting() {
-        return 0;
-    }
+    long waiting();
 
     /**
      * Begins no further attempt until {@link #resume}, and returns at once. The listener keeps its partitions. A pause
      * lasts through rebalances, and through a stop and a start.
      */
-    default void pause() {
-        throw Unimplemented.method(Listener.class, "pause", this);
-    }
+    void pause();
 
     /** Ends a pause, if there is one. */
-    default void resume() {
-        throw Unimplemented.method(Listener.class, "resume", this);
-    }
+    void resume();
 
     /** Returns whether the listener is paused. A pause does not change its {@link #status}. */
-    default boolean isPaused() {
-        return false;
-    }
+    boolean isPaused();
 
     /** Like {@link #close}, but {@link #start} can follow. */
-    default void stop() {
-        throw Unimplemented.method(Listener.class, "stop", this);
-    }
+    void stop();
 
     /**
      * Makes a stopped listener join its group, and returns at once. Its counts start at zero. Does nothing if it runs.
      *
      * @throws ClientClosedException if the listener or its client is closed
      */
-    default void start() {
-        throw Unimplemented.method(Listener.class, "start", this);
-    }
+    void start();
 
     /**
      * Lets running handlers finish within the {@linkplain Builder#stopTimeout stop timeout}, commits, and leaves the
@@ -121,9 +109,7 @@ public interface Listener extends AutoCloseable {
          * <p>{@link #start} throws {@link IllegalArgumentException} if the listener is also {@link #transactional}, and
          * {@link #startBatches} always does.
          */
-        default Builder<T> orderedByKey() {
-            throw Unimplemented.method(Builder.class, "orderedByKey", this);
-        }
+        Builder<T> orderedByKey();
 
         /**
          * Sets how often a record is tried before it becomes a dead letter. Without dead letters, it then counts as
@@ -140,14 +126,10 @@ public interface Listener extends AutoCloseable {
         Builder<T> attempts(int count, Duration backoff);
 
         /** Like {@link #attempts(int, Duration)}, and keeps the backoff. */
-        default Builder<T> attempts(int count) {
-            throw Unimplemented.method(Builder.class, "attempts", this);
-        }
+        Builder<T> attempts(int count);
 
         /** Like {@link #attempts(int, Duration)}, and keeps the count. */
-        default Builder<T> backoff(Duration backoff) {
-            throw Unimplemented.method(Builder.class, "backoff", this);
-        }
+        Builder<T> backoff(Duration backoff);
 
         /**
          * Tries a failed record once more after each of these delays, while its partition continues. <b>Later records
@@ -167,9 +149,7 @@ public interface Listener extends AutoCloseable {
          *
          * @param delays at most 100, each from 1 ms to 365 days. Default: none
          */
-        default Builder<T> retryAfter(Duration... delays) {
-            throw Unimplemented.method(Builder.class, "retryAfter", this);
-        }
+        Builder<T> retryAfter(Duration... delays);
 
         /**
          * Adds a rule for errors that the record has not caused, such as those of a database that is down. They use no
@@ -181,9 +161,7 @@ public interface Listener extends AutoCloseable {
          * <p>The pause starts at the backoff, but at least at 50 ms, and doubles up to 5 s. The partition is stuck
          * after the third error, or once an attempt that began 3 s ago has failed.
          */
-        default Builder<T> temporaryIf(Predicate<? super Throwable> rule) {
-            throw Unimplemented.method(Builder.class, "temporaryIf", this);
-        }
+        Builder<T> temporaryIf(Predicate<? super Throwable> rule);
 
         /** Like {@link #temporaryIf}, for a type and its subtypes. */
         default Builder<T> temporaryError(Class<? extends Throwable> type) {
@@ -191,9 +169,7 @@ public interface Listener extends AutoCloseable {
         }
 
         /** Like {@link #temporaryIf}, for errors that a retry would only repeat. They skip the remaining attempts. */
-        default Builder<T> finalIf(Predicate<? super Throwable> rule) {
-            throw Unimplemented.method(Builder.class, "finalIf", this);
-        }
+        Builder<T> finalIf(Predicate<? super Throwable> rule);
 
         /** Like {@link #finalIf}, for a type and its subtypes. */
         default Builder<T> finalError(Class<? extends Throwable> type) {
@@ -205,9 +181,7 @@ public interface Listener extends AutoCloseable {
          *
          * <p>A stopped listener has no metrics.
          */
-        default Builder<T> autoStart(boolean starts) {
-            throw Unimplemented.method(Builder.class, "autoStart", this);
-        }
+        Builder<T> autoStart(boolean starts);
 
         /**
          * Sends a record to this topic as a {@link DeadLetter} after its last attempt, or at once if it cannot be
@@ -274,8 +248,6 @@ public interface Listener extends AutoCloseable {
          *
          * @param sizeMax the most records in a batch: 1 to 100,000
          */
-        default Listener startBatches(int sizeMax, BatchHandler<T> handler) {
-            throw Unimplemented.method(Builder.class, "startBatches", this);
-        }
+        Listener startBatches(int sizeMax, BatchHandler<T> handler);
     }
 }

@@ -24,9 +24,7 @@ public interface Message<T> {
     boolean isTransactional();
 
     /** Returns the group of the listener. */
-    default String group() {
-        throw Unimplemented.method(Message.class, "group", this);
-    }
+    String group();
 
     /** Returns the key as UTF-8 text, or null if there is none. */
     default @Nullable String key() {

@@ -34,35 +34,6 @@ public record PartitionDescription(
         List<Integer> adding,
         List<Integer> removing,
         String offlineReason) {
-    /** Creates a description without an offline reason. */
-    public PartitionDescription(
-            int partition,
-            int leader,
-            long leaderIncarnation,
-            int leaderEpoch,
-            int partitionEpoch,
-            List<Integer> isr,
-            List<Integer> elr,
-            List<Integer> assignment,
-            int minIsr,
-            NewTopic.Durability durability,
-            List<Integer> adding,
-            List<Integer> removing) {
-        this(
-                partition,
-                leader,
-                leaderIncarnation,
-                leaderEpoch,
-                partitionEpoch,
-                isr,
-                elr,
-                assignment,
-                minIsr,
-                durability,
-                adding,
-                removing,
-                "");
-    }
 
     /** Returns whether fewer replicas are in sync than are assigned. */
     public boolean isUnderReplicated() {

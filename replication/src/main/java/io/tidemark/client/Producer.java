@@ -1,11 +1,9 @@
 package io.tidemark.client;
 
 import io.tidemark.log.RecordHeaders;
-import io.tidemark.log.memory.Buffers;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +37,7 @@ import org.jspecify.annotations.Nullable;
  * exhausted, a send blocks for up to {@link ProducerConfig#blockTimeout()} and then throws {@link
  * BackPressureException}. In a callback on the client thread it throws immediately.
  *
- * <p>The producers of a {@link Client} copy the buffers of {@code sendBuffer} straight into the batch. The default
- * methods, which serve other implementations, copy them to arrays first.
+ * <p>The buffers of {@code sendBuffer} are copied straight into the batch.
  *
  * <p>An interrupt ends only the wait of the interrupted call, and the interrupt status stays set. Neither an interrupt
  * nor cancelling a future withdraws a record that a send has accepted.
@@ -63,37 +60,15 @@ public interface Producer extends AutoCloseable {
      * @param record the record
      * @return as {@link #send(String, byte[], byte[])}, which also lists the exceptions
      */
-    default CompletableFuture<RecordPosition> send(ProducerRecord record) {
-        final CompletableFuture<RecordPosition> future = new CompletableFuture<>();
-        send(record, (position, failure) -> {
-            if (failure == null) {
-                future.complete(position);
-            } else {
-                future.completeExceptionally(failure);
-            }
-        });
-        return future;
-    }
+    CompletableFuture<RecordPosition> send(ProducerRecord record);
 
     /**
-     * Like {@link #send(ProducerRecord)}, with a callback instead of a future. The default method, which serves
-     * producers other than those of a {@link Client}, does not support timestamps.
+     * Like {@link #send(ProducerRecord)}, with a callback instead of a future.
      *
      * @param record the record
      * @param callback receives the outcome
      */
-    default void send(ProducerRecord record, SendCallback callback) {
-        if (record.timestamp() != null) {
-            throw Unimplemented.method(Producer.class, "send with a timestamp", this);
-        }
-        final Integer partition = record.partition();
-        final RecordHeaders headers = Objects.requireNonNullElseGet(record.headers(), RecordHeaders::new);
-        if (partition == null) {
-            send(record.topic(), record.key(), record.value(), headers, callback);
-        } else {
-            send(record.topic(), partition, record.key(), record.value(), headers, callback);
-        }
-    }
+    void send(ProducerRecord record, SendCallback callback);
 
     /**
      * Encodes a value and sends it.
@@ -236,19 +211,12 @@ public interface Producer extends AutoCloseable {
      * @param headers the headers, or null
      * @param callback receives the outcome
      */
-    default void sendBuffer(
+    void sendBuffer(
             String topic,
             @Nullable ByteBuffer key,
             @Nullable ByteBuffer value,
             @Nullable RecordHeaders headers,
-            OffsetCallback callback) {
-        send(
-                topic,
-                copy(key),
-                copy(value),
-                headers == null ? new RecordHeaders() : headers,
-                adapt(topic, -1, callback));
-    }
+            OffsetCallback callback);
 
     /**
      * Like {@link #send(String, int, byte[], byte[])}, from buffers and with no allocation per record.
@@ -278,21 +246,13 @@ public interface Producer extends AutoCloseable {
      * @param headers the headers, or null
      * @param callback receives the outcome
      */
-    default void sendBuffer(
+    void sendBuffer(
             String topic,
             int partition,
             @Nullable ByteBuffer key,
             @Nullable ByteBuffer value,
             @Nullable RecordHeaders headers,
-            OffsetCallback callback) {
-        send(
-                topic,
-                partition,
-                copy(key),
-                copy(value),
-                headers == null ? new RecordHeaders() : headers,
-                adapt(topic, partition, callback));
-    }
+            OffsetCallback callback);
 
     /**
      * Like {@link #send(String, byte[], byte[])}, from buffers and with no allocation per record.
@@ -316,19 +276,12 @@ public interface Producer extends AutoCloseable {
      * @param headers the headers, or null
      * @param callback receives the outcome
      */
-    default void sendBuffer(
+    void sendBuffer(
             String topic,
             @Nullable DirectBuffer key,
             @Nullable DirectBuffer value,
             @Nullable RecordHeaders headers,
-            OffsetCallback callback) {
-        send(
-                topic,
-                copy(key),
-                copy(value),
-                headers == null ? new RecordHeaders() : headers,
-                adapt(topic, -1, callback));
-    }
+            OffsetCallback callback);
 
     /**
      * Like {@link #send(String, int, byte[], byte[])}, from buffers and with no allocation per record.
@@ -358,21 +311,13 @@ public interface Producer extends AutoCloseable {
      * @param headers the headers, or null
      * @param callback receives the outcome
      */
-    default void sendBuffer(
+    void sendBuffer(
             String topic,
             int partition,
             @Nullable DirectBuffer key,
             @Nullable DirectBuffer value,
             @Nullable RecordHeaders headers,
-            OffsetCallback callback) {
-        send(
-                topic,
-                partition,
-                copy(key),
-                copy(value),
-                headers == null ? new RecordHeaders() : headers,
-                adapt(topic, partition, callback));
-    }
+            OffsetCallback callback);
 
     /**
      * Sends part of a buffer, without a key, to the next partition in turn, with no allocation per record.
@@ -384,10 +329,7 @@ public interface Producer extends AutoCloseable {
      * @param callback receives the outcome
      * @throws IndexOutOfBoundsException if the range is outside the buffer; the record is not sent
      */
-    default void sendBuffer(String topic, DirectBuffer value, int index, int length, OffsetCallback callback) {
-        Objects.checkFromIndexSize(index, length, value.capacity());
-        sendBuffer(topic, null, Buffers.wrap(value, index, length), callback);
-    }
+    void sendBuffer(String topic, DirectBuffer value, int index, int length, OffsetCallback callback);
 
     /**
      * Sends part of a buffer, without a key, to a given partition, with no allocation per record.
@@ -400,37 +342,7 @@ public interface Producer extends AutoCloseable {
      * @param callback receives the outcome
      * @throws IndexOutOfBoundsException if the range is outside the buffer; the record is not sent
      */
-    default void sendBuffer(
-            String topic, int partition, DirectBuffer value, int index, int length, OffsetCallback callback) {
-        Objects.checkFromIndexSize(index, length, value.capacity());
-        sendBuffer(topic, partition, null, Buffers.wrap(value, index, length), callback);
-    }
-
-    private static byte @Nullable [] copy(@Nullable ByteBuffer buffer) {
-        if (buffer == null) {
-            return null;
-        }
-        final byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(buffer.position(), bytes);
-        return bytes;
-    }
-
-    private static byte @Nullable [] copy(@Nullable DirectBuffer buffer) {
-        if (buffer == null) {
-            return null;
-        }
-        final byte[] bytes = new byte[buffer.capacity()];
-        buffer.getBytes(0, bytes);
-        return bytes;
-    }
-
-    private static SendCallback adapt(String topic, int partition, OffsetCallback callback) {
-        return (position, failure) -> callback.onOffset(
-                topic,
-                position == null ? partition : position.partition(),
-                position == null ? RecordPosition.NO_OFFSET : position.offset(),
-                failure);
-    }
+    void sendBuffer(String topic, int partition, DirectBuffer value, int index, int length, OffsetCallback callback);
 
     /**
      * Sends buffered records immediately and waits until all earlier sends are complete. Returns within the delivery
@@ -453,14 +365,11 @@ public interface Producer extends AutoCloseable {
 
     /**
      * Like {@link #close()}, with a limit on the flush. In a callback it returns at once, and the producer closes in
-     * the background. The default method, which serves producers other than those of a {@link Client}, calls {@link
-     * #close()}.
+     * the background.
      *
      * @param timeout the time after which incomplete sends fail with {@link ClientClosedException}; zero or more
      */
-    default void close(Duration timeout) {
-        close();
-    }
+    void close(Duration timeout);
 
     /**
      * Appends records atomically if the first one would get the expected offset. Of several racing calls, one succeeds.
@@ -482,10 +391,8 @@ public interface Producer extends AutoCloseable {
      * @throws IllegalArgumentException if there is no record, or one names another topic or partition
      * @throws BackPressureException if incomplete appends fill the buffer for longer than the block timeout
      */
-    default CompletableFuture<RecordPosition> appendIf(
-            String topic, int partition, AppendCondition condition, List<ProducerRecord> records) {
-        throw Unimplemented.method(Producer.class, "appendIf", this);
-    }
+    CompletableFuture<RecordPosition> appendIf(
+            String topic, int partition, AppendCondition condition, List<ProducerRecord> records);
 
     /**
      * Begins a transaction, to which all sends belong until it ends. A producer with a {@link
@@ -507,9 +414,7 @@ public interface Producer extends AutoCloseable {
      *
      * @throws IllegalStateException if the producer has no transactional id, or has not ended its last transaction
      */
-    default void beginTransaction() {
-        throw Unimplemented.method(Producer.class, "beginTransaction", this);
-    }
+    void beginTransaction();
 
     /**
      * Makes a consumer's positions part of the transaction. Its group gets them if the transaction commits.
@@ -523,9 +428,7 @@ public interface Producer extends AutoCloseable {
      * @param positions from {@link Consumer#groupPositions()}
      * @throws CommitFailedException if the consumer has lost the assignment under which it read the records
      */
-    default void sendOffsets(GroupPositions positions) {
-        throw Unimplemented.method(Producer.class, "sendOffsets", this);
-    }
+    void sendOffsets(GroupPositions positions);
 
     /**
      * Waits for the transaction's sends and commits it. It fails if any of them has failed or thrown. Consumers see the
@@ -534,9 +437,7 @@ public interface Producer extends AutoCloseable {
      * @throws TidemarkException if the transaction is not known to be committed. If its {@link
      *     TidemarkException#outcomeUnknown() outcome is unknown}, the call can be repeated
      */
-    default void commitTransaction() {
-        throw Unimplemented.method(Producer.class, "commitTransaction", this);
-    }
+    void commitTransaction();
 
     /**
      * Aborts the transaction, and fails its incomplete sends. Closing the producer does so too. A consumer whose
@@ -544,7 +445,5 @@ public interface Producer extends AutoCloseable {
      *
      * @throws IllegalStateException if the last transaction is committed, as it may be after an unknown outcome
      */
-    default void abortTransaction() {
-        throw Unimplemented.method(Producer.class, "abortTransaction", this);
-    }
+    void abortTransaction();
 }

@@ -47,59 +47,6 @@ public record ProducerConfig(
         Objects.requireNonNull(transactionTimeout, "transactionTimeout");
     }
 
-    /** Creates a configuration without transactions. */
-    public ProducerConfig(
-            Acks acks,
-            Duration deliveryTimeout,
-            Duration linger,
-            int batchBytes,
-            long bufferBytes,
-            Duration blockTimeout,
-            boolean idempotent,
-            Compression compression,
-            int retries,
-            @Nullable Partitioner partitioner,
-            boolean batchGrowth) {
-        this(
-                acks,
-                deliveryTimeout,
-                linger,
-                batchBytes,
-                bufferBytes,
-                blockTimeout,
-                idempotent,
-                compression,
-                retries,
-                partitioner,
-                batchGrowth,
-                null,
-                ClientSetting.TRANSACTION_TIMEOUT.defaultValue());
-    }
-
-    /** Creates a configuration without a retry limit, a custom partitioner or batch growth. */
-    public ProducerConfig(
-            Acks acks,
-            Duration deliveryTimeout,
-            Duration linger,
-            int batchBytes,
-            long bufferBytes,
-            Duration blockTimeout,
-            boolean idempotent,
-            Compression compression) {
-        this(
-                acks,
-                deliveryTimeout,
-                linger,
-                batchBytes,
-                bufferBytes,
-                blockTimeout,
-                idempotent,
-                compression,
-                Integer.MAX_VALUE,
-                null,
-                false);
-    }
-
     /** Returns a builder with default values. */
     public static Builder builder() {
         return new Builder();

@@ -21,14 +21,10 @@ public interface RecordView {
     long offset();
 
     /** Returns the epoch of the leader that appended the record, or -1 if it is unknown. */
-    default int leaderEpoch() {
-        return -1;
-    }
+    int leaderEpoch();
 
     /** Returns whether the record was sent in a transaction, whatever the outcome of that transaction. */
-    default boolean isTransactional() {
-        return false;
-    }
+    boolean isTransactional();
 
     /** Returns the record's timestamp in epoch milliseconds. */
     long timestamp();

@@ -20,16 +20,6 @@ public record TopicDescription(
         List<PartitionDescription> partitions,
         Map<String, String> settings,
         boolean isGrowing) {
-    /** Creates the description of a topic that is not growing. */
-    public TopicDescription(
-            String name, UUID topicId, List<PartitionDescription> partitions, Map<String, String> settings) {
-        this(name, topicId, partitions, settings, false);
-    }
-
-    /** Creates the description of a topic without overrides. */
-    public TopicDescription(String name, UUID topicId, List<PartitionDescription> partitions) {
-        this(name, topicId, partitions, Map.of());
-    }
 
     /** Returns the largest number of replicas that a partition has, or 0 if no partition is known. */
     public int replicationFactor() {

@@ -142,39 +142,41 @@ class BrokerConfigTest {
         BrokerConfig config = BrokerConfig.from(everyKey());
 
         assertEquals(
-                new BrokerConfig(
-                        7,
-                        Path.of("/tmp/x"),
-                        "local:",
-                        CoordinationSecurity.none()
+                BrokerConfig.builder()
+                        .brokerId(7)
+                        .dataDirectory(Path.of("/tmp/x"))
+                        .coordination("local:")
+                        .coordinationSecurity(CoordinationSecurity.none()
                                 .with(TlsConfig.ofTrust(TlsStore.of(Path.of("ca.pem")))
-                                        .withoutHostnameCheck()),
-                        "0.0.0.0",
-                        "db7",
-                        9092,
-                        3,
-                        "r1",
-                        Duration.ofSeconds(3),
-                        Duration.ofSeconds(4),
-                        BrokerConfig.KAFKA_08_LAG_RECORDS,
-                        OnCoordinationLoss.CONTINUE_ACKS_ALL,
-                        1,
-                        false,
-                        1048576,
-                        512,
-                        65536,
-                        new TimestampConfig(TimestampType.APPEND_TIME, Duration.ofMinutes(1)),
-                        LogConfig.FOREVER,
-                        1_000_000_000_000L,
-                        LogConfig.UNLIMITED,
-                        5_000_000_000L,
-                        Duration.ofDays(1),
-                        Duration.ofSeconds(1),
-                        9,
-                        ThreadingMode.DEDICATED,
-                        Duration.ofSeconds(2),
-                        Duration.ofMillis(1500),
-                        new ControllerConfig(false, 25, Duration.ofSeconds(3), Duration.ofSeconds(7))),
+                                        .withoutHostnameCheck()))
+                        .host("0.0.0.0")
+                        .advertisedHost("db7")
+                        .port(9092)
+                        .lanes(3)
+                        .rack("r1")
+                        .sessionTtl(Duration.ofSeconds(3))
+                        .replicaLagMax(Duration.ofSeconds(4))
+                        .replicaLagMaxRecords(BrokerConfig.KAFKA_08_LAG_RECORDS)
+                        .onCoordinationLoss(OnCoordinationLoss.CONTINUE_ACKS_ALL)
+                        .minIsr(1)
+                        .deleteTopicEnable(false)
+                        .segmentBytes(1048576)
+                        .indexIntervalBytes(512)
+                        .batchBytesMax(65536)
+                        .timestamps(defaults -> new TimestampConfig(TimestampType.APPEND_TIME, Duration.ofMinutes(1)))
+                        .retentionAge(LogConfig.FOREVER)
+                        .retentionBytes(1_000_000_000_000L)
+                        .dataBytesMax(LogConfig.UNLIMITED)
+                        .reserveBytes(5_000_000_000L)
+                        .scrubInterval(Duration.ofDays(1))
+                        .flushInterval(Duration.ofSeconds(1))
+                        .recoveryThreads(9)
+                        .threading(ThreadingMode.DEDICATED)
+                        .startTimeout(Duration.ofSeconds(2))
+                        .closeTimeout(Duration.ofMillis(1500))
+                        .controller(defaults ->
+                                new ControllerConfig(false, 25, Duration.ofSeconds(3), Duration.ofSeconds(7)))
+                        .build(),
                 config);
     }
 

@@ -109,7 +109,7 @@ class ConsumerControlTest extends ConsumerFixture {
         assertThrows(NullPointerException.class, () -> consumer.assign((String) null));
         assertThrows(NullPointerException.class, () -> consumer.poll(WAIT, null));
         assertThrows(NullPointerException.class, () -> consumer.commit(Collections.singletonMap(P0, null)));
-        assertThrows(NullPointerException.class, () -> client.consumer(new ConsumerConfig(1024, null)));
+        assertThrows(NullPointerException.class, () -> client.consumer(null));
         assertThrows(UnknownTopicException.class, () -> consumer.assign("x".repeat(70_000)));
         assertThrows(IllegalArgumentException.class, () -> consumer.assign("t", -1, 0));
         assertThrows(IllegalArgumentException.class, () -> consumer.subscribe("a b"));

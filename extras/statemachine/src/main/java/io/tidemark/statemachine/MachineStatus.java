@@ -34,35 +34,6 @@ public record MachineStatus(
         long logBytes,
         Snapshots snapshots,
         boolean resultsDiffer) {
-    /** Creates a status whose results differ only in the state {@link State#DIVERGED}. */
-    public MachineStatus(
-            String name,
-            State state,
-            String reason,
-            long appliedOffset,
-            long lag,
-            boolean isLeader,
-            long term,
-            int version,
-            int pendingCommands,
-            int pendingReads,
-            long logBytes,
-            Snapshots snapshots) {
-        this(
-                name,
-                state,
-                reason,
-                appliedOffset,
-                lag,
-                isLeader,
-                term,
-                version,
-                pendingCommands,
-                pendingReads,
-                logBytes,
-                snapshots,
-                state == State.DIVERGED);
-    }
 
     /** The states of a host. Only {@link #READY} is healthy. */
     public enum State {

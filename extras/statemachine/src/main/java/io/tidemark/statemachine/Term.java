@@ -37,7 +37,5 @@ public interface Term<C, R> {
      * Ends this term, unless it has ended. Another host takes over once {@link StateMachine#onLeadershipLost} has
      * returned. If none does within the leader timeout, this host leads again.
      */
-    default void resign() {
-        throw new UnsupportedOperationException("only the terms of a host can resign");
-    }
+    void resign();
 }

@@ -24,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -184,7 +185,8 @@ class EmbeddedZooKeeperTest {
                 CoordinationSecurity.none(),
                 Duration.ofSeconds(20),
                 "member-" + id,
-                failure -> {});
+                failure -> {},
+                Optional::empty);
         return Coordinations.serve(uri, config).orElseThrow();
     }
 

@@ -118,9 +118,21 @@ class ClusterReportTest {
     void shouldPutLagDownToCorruptionOnlyIfTheLeaderHasIt() {
         List<Integer> both = List.of(1, 2);
         var partition = new PartitionDescription(
-                0, 1, 11, 0, 0, List.of(1), List.of(), both, 2, NewTopic.Durability.REPLICATED, List.of(), List.of());
-        ClusterReport report =
-                ClusterReport.of(CLUSTER, List.of(new TopicDescription("t", new UUID(0, 1), List.of(partition))));
+                0,
+                1,
+                11,
+                0,
+                0,
+                List.of(1),
+                List.of(),
+                both,
+                2,
+                NewTopic.Durability.REPLICATED,
+                List.of(),
+                List.of(),
+                "");
+        ClusterReport report = ClusterReport.of(
+                CLUSTER, List.of(new TopicDescription("t", new UUID(0, 1), List.of(partition), Map.of(), false)));
 
         for (int broker : both) {
             Map<Integer, Map<String, Long>> counters = Map.of(1, new HashMap<>(), 2, new HashMap<>());
@@ -167,7 +179,7 @@ class ClusterReportTest {
                         List.of(),
                         "why"))
                 .toList();
-        TopicDescription topic = new TopicDescription("t", new UUID(1, 2), partitions, Map.of());
+        TopicDescription topic = new TopicDescription("t", new UUID(1, 2), partitions, Map.of(), false);
         ClusterReport report = ClusterReport.of(CLUSTER, List.of(topic));
         ClusterHealth health = ClusterHealth.of(report, Map.of(), List.of());
         String line = "no leader for t-0, t-1, t-2, t-3, t-4, t-5, t-6, t-7, t-8, t-9 and 1 more: why";
@@ -214,7 +226,8 @@ class ClusterReportTest {
                                         2,
                                         NewTopic.Durability.REPLICATED,
                                         List.of(),
-                                        List.of()),
+                                        List.of(),
+                                        ""),
                                 new PartitionDescription(
                                         5,
                                         1,
@@ -227,7 +240,10 @@ class ClusterReportTest {
                                         1,
                                         NewTopic.Durability.REPLICATED,
                                         List.of(3),
-                                        List.of(2))))));
+                                        List.of(2),
+                                        "")),
+                        Map.of(),
+                        false)));
     }
 
     private static PartitionDescription partition(int number, int leader, long incarnation, List<Integer> isr) {
@@ -243,6 +259,7 @@ class ClusterReportTest {
                 1,
                 NewTopic.Durability.REPLICATED,
                 List.of(),
-                List.of());
+                List.of(),
+                "");
     }
 }

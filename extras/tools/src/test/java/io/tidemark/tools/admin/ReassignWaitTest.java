@@ -45,8 +45,9 @@ class ReassignWaitTest {
                 1,
                 NewTopic.Durability.REPLICATED,
                 on == to ? List.of() : List.of(to),
-                on == to ? List.of() : replicas);
-        return new TopicDescription("t", new UUID(1, 2), List.of(partition));
+                on == to ? List.of() : replicas,
+                "");
+        return new TopicDescription("t", new UUID(1, 2), List.of(partition), Map.of(), false);
     }
 
     private boolean await(TopicDescription... reported) {

@@ -142,7 +142,7 @@ final class ClusterStatus {
                         Partition::topic, Collectors.mapping(this::describe, Collectors.toList())));
         List<TopicDescription> described = topics.stream()
                 .map(topic -> new TopicDescription(
-                        topic.name(), topic.topicId(), byTopic.getOrDefault(topic.name(), List.of())))
+                        topic.name(), topic.topicId(), byTopic.getOrDefault(topic.name(), List.of()), Map.of(), false))
                 .toList();
         List<String> problems =
                 new ArrayList<>(ClusterHealth.of(ClusterReport.of(cluster, described), counters, self.ensemble)

@@ -117,7 +117,8 @@ public record MetadataReplyReader(
                     minIsr,
                     durability,
                     List.copyOf(adding),
-                    List.copyOf(removing)));
+                    List.copyOf(removing),
+                    ""));
         }
         return List.copyOf(partitions);
     }

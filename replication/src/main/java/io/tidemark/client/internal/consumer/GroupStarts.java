@@ -38,7 +38,8 @@ final class GroupStarts {
     /** Coordinators delete the offsets of a missing topic after ten minutes at the earliest. */
     private static final long MARK_NS = 60_000_000_000L;
 
-    private static final TopicDescription ALL_NEW = new TopicDescription("", new UUID(0, 0), List.of());
+    private static final TopicDescription ALL_NEW =
+            new TopicDescription("", new UUID(0, 0), List.of(), Map.of(), false);
 
     private final ClientAgent.Context context;
     private final GroupRequests requests;

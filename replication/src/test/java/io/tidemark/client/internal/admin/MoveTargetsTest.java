@@ -20,7 +20,7 @@ class MoveTargetsTest {
     private static final Map<TopicPartition, PartitionDescription> COPYING = Map.of(
             new TopicPartition("t", 0),
             new PartitionDescription(
-                    0, 1, 1, 0, 0, OLD, List.of(), OLD, 1, NewTopic.Durability.REPLICATED, List.of(2), OLD));
+                    0, 1, 1, 0, 0, OLD, List.of(), OLD, 1, NewTopic.Durability.REPLICATED, List.of(2), OLD, ""));
 
     private final Map<String, Long> leader = new HashMap<>(Map.of("throttle.wait.ms", 0L));
     private final Map<String, Long> target = new HashMap<>(Map.of("copy.offsets", 0L));

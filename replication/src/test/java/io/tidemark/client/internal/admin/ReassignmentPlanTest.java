@@ -95,7 +95,11 @@ class ReassignmentPlanTest {
     @Test
     void shouldKeepReplicasThatAreInSyncWhenLoweringTheFactor() {
         TopicDescription topic = new TopicDescription(
-                "t", new UUID(0, 1), List.of(partition(0, List.of(0, 1, 2), List.of(2), List.of(), List.of())));
+                "t",
+                new UUID(0, 1),
+                List.of(partition(0, List.of(0, 1, 2), List.of(2), List.of(), List.of())),
+                Map.of(),
+                false);
         assertEquals(
                 List.of(new PartitionMove("t", 0, List.of(2))),
                 ReassignmentPlan.resize(topic, 1, List.of(topic), brokers(3, id -> ""), Set.of(), Set.of()));
@@ -104,7 +108,11 @@ class ReassignmentPlanTest {
     @Test
     void shouldReplaceATargetThatIsDownOrDrained() {
         List<TopicDescription> topics = List.of(new TopicDescription(
-                "t", new UUID(0, 1), List.of(partition(0, List.of(0, 7), List.of(0, 7), List.of(8), List.of(7)))));
+                "t",
+                new UUID(0, 1),
+                List.of(partition(0, List.of(0, 7), List.of(0, 7), List.of(8), List.of(7))),
+                Map.of(),
+                false));
         List<PartitionMove> expected = List.of(new PartitionMove("t", 0, List.of(0, 1)));
         assertEquals(expected, ReassignmentPlan.drain(topics, brokers(2, id -> ""), Set.of(), Set.of(7), Set.of(7)));
         assertEquals(expected, ReassignmentPlan.drain(topics, brokers(2, id -> ""), Set.of(), Set.of(8), Set.of(7, 8)));
@@ -249,7 +257,9 @@ class ReassignmentPlanTest {
                 new UUID(0, 1),
                 IntStream.range(0, assignment.size())
                         .mapToObj(i -> partition(i, assignment.get(i), assignment.get(i), List.of(), List.of()))
-                        .toList());
+                        .toList(),
+                Map.of(),
+                false);
     }
 
     private static PartitionDescription partition(
@@ -266,6 +276,7 @@ class ReassignmentPlanTest {
                 1,
                 NewTopic.Durability.REPLICATED,
                 adding,
-                removing);
+                removing,
+                "");
     }
 }

@@ -7,6 +7,7 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 
 /** Builds the metadata of a small cluster with one topic, "t". */
@@ -26,7 +27,8 @@ public final class Snapshots {
                 1,
                 NewTopic.Durability.REPLICATED,
                 List.of(),
-                List.of());
+                List.of(),
+                "");
     }
 
     static ClusterDescription cluster(int... ports) {
@@ -38,7 +40,7 @@ public final class Snapshots {
     }
 
     public static TopicDescription topic(UUID id, PartitionDescription... partitions) {
-        return new TopicDescription("t", id, List.of(partitions));
+        return new TopicDescription("t", id, List.of(partitions), Map.of(), false);
     }
 
     /** Returns a client's view after it has received these states of the topic in order. */

@@ -206,7 +206,10 @@ class KeysModelTest {
                 // With this time, the limit on warnings never ends.
                 ListenerReport report = new ListenerReport(settings, Long.MAX_VALUE / 2);
                 backlogs = new Backlogs(
-                        context, report, topic -> new TopicDescription(topic, log.topicId, List.of()), HEAP_BYTES);
+                        context,
+                        report,
+                        topic -> new TopicDescription(topic, log.topicId, List.of(), Map.of(), false),
+                        HEAP_BYTES);
                 scheduler = new Scheduler(backlogs, context, tasks::add, null, new Isolation(timeNs -> false));
                 backlogs.assign(reader.consumer, List.of(NAME));
                 backlogs.limit(SHARE_BYTES, nowNs);

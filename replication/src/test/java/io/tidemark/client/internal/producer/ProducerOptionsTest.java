@@ -103,7 +103,9 @@ class ProducerOptionsTest {
                         Compression.GZIP,
                         3,
                         null,
-                        false),
+                        false,
+                        null,
+                        Duration.ofMinutes(1)),
                 ProducerConfig.from(all));
         assertEquals(Duration.ofMillis(8), ClientConfig.from(all).requestTimeout());
         Map<String, Object> bad =

@@ -20,7 +20,6 @@ import io.tidemark.client.SendCallback;
 import io.tidemark.log.RecordHeaders;
 import io.tidemark.log.memory.Buffers;
 import java.lang.management.ManagementFactory;
-import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -96,15 +95,6 @@ class SendBufferTest {
         return buffer == null ? null : Buffers.wrap(buffer, buffer.position(), buffer.remaining());
     }
 
-    private static Producer withDefaultMethods(Producer real) {
-        return (Producer) Proxy.newProxyInstance(
-                Producer.class.getClassLoader(),
-                new Class<?>[] {Producer.class},
-                (proxy, method, args) -> method.isDefault()
-                        ? InvocationHandler.invokeDefault(proxy, method, args)
-                        : method.invoke(real, args));
-    }
-
     private List<ConsumedRecord> read(int records) {
         List<ConsumedRecord> read = new ArrayList<>();
         try (Consumer consumer = client.consumer()) {
@@ -160,13 +150,12 @@ class SendBufferTest {
     @Tag("slow")
     void shouldStoreEveryKindOfBufferByEveryOverload() {
         System.out.println("seed=" + SEED);
-        Producer real = client.producer();
-        Producer defaults = withDefaultMethods(real);
+        Producer producer = client.producer();
         Map<RecordPosition, java.util.function.Consumer<ConsumedRecord>> checks = new HashMap<>();
         for (int i = 0; i < 2000; i++) {
-            sendRandom(i % 3 == 0 ? defaults : real, checks);
+            sendRandom(producer, checks);
         }
-        real.flush();
+        producer.flush();
         assertEquals(2000, checks.size());
         read(2000)
                 .forEach(record -> checks.remove(new RecordPosition("t", record.partition(), record.offset()))
