@@ -2,7 +2,6 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerSetting;
 import io.tidemark.broker.internal.MemoryDefaults;
-import io.tidemark.broker.internal.OutagePolicy;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.log.LogConfig;
@@ -243,15 +242,8 @@ public final class BrokerConfig {
         return BrokerSetting.REPLICATION_THROTTLE_BYTES.get(values);
     }
 
-    /**
-     * Returns whether leaders stop or continue while the coordination service is unreachable. The default, {@code
-     * CONTINUE_SAFE}, is reported as {@code CONTINUE_ACKS_ALL}, so do not copy the result to a builder.
-     */
+    /** Returns what leaders serve while the coordination service is unreachable. */
     public OnCoordinationLoss onCoordinationLoss() {
-        return outagePolicy() == OutagePolicy.STOP ? OnCoordinationLoss.STOP : OnCoordinationLoss.CONTINUE_ACKS_ALL;
-    }
-
-    OutagePolicy outagePolicy() {
         return BrokerSetting.ON_COORDINATION_LOSS.get(values);
     }
 
@@ -683,11 +675,11 @@ public final class BrokerConfig {
         }
 
         /**
-         * Sets the behaviour of leaders while the coordination service is unreachable. Either value replaces the
-         * default, {@code CONTINUE_SAFE}. Use the same value on all brokers. Key: {@code on.coordination.loss}.
+         * Sets the behaviour of leaders while the coordination service is unreachable. Use the same value on all
+         * brokers. Default {@link OnCoordinationLoss#CONTINUE_SAFE}. Key: {@code on.coordination.loss}.
          */
         public Builder onCoordinationLoss(OnCoordinationLoss value) {
-            return set(BrokerSetting.ON_COORDINATION_LOSS, OutagePolicy.valueOf(value.name()));
+            return set(BrokerSetting.ON_COORDINATION_LOSS, value);
         }
 
         /** Sets the default min ISR of new topics. 1 to 100; default 2. Key: {@code min.isr}. */
@@ -744,7 +736,7 @@ public final class BrokerConfig {
 
         /**
          * Sets how long a Kafka consumer with {@code group.protocol=consumer} stays a member without a heartbeat.
-         * The broker uses 100 ms to 30 minutes. Default 45 s. Key: {@code group.consumer.session.timeout.ms}.
+         * 100 ms to 30 min; default 45 s. Key: {@code group.consumer.session.timeout.ms}.
          */
         public Builder groupConsumerSessionTimeout(Duration value) {
             return set(BrokerSetting.GROUP_CONSUMER_SESSION_TIMEOUT, value);

@@ -8,7 +8,6 @@ import io.tidemark.broker.internal.DiskCalls;
 import io.tidemark.broker.internal.DiskProbe;
 import io.tidemark.broker.internal.FlushAgent;
 import io.tidemark.broker.internal.MemoryDefaults;
-import io.tidemark.broker.internal.OutagePolicy;
 import io.tidemark.broker.internal.Probes;
 import io.tidemark.broker.internal.ProtocolListener;
 import io.tidemark.broker.internal.ProtocolListenerProvider;
@@ -133,13 +132,7 @@ final class BrokerLifecycle {
         }
         // The timeout excludes recovery, whose duration depends on the amount of data.
         long deadlineNs = nanoClock.nanoTime() + config.startTimeout().toNanos();
-        BrokerAgents created = new BrokerAgents(
-                config,
-                opened,
-                coordination,
-                dependencies,
-                monitor,
-                config.outagePolicy() == OutagePolicy.CONTINUE_ACKS_ALL);
+        BrokerAgents created = new BrokerAgents(config, opened, coordination, dependencies, monitor);
         created.handoff().embeddedOnly(isEmbeddedOnly);
         agents = created;
         embedded.attach(created);

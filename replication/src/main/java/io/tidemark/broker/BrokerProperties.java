@@ -56,7 +56,7 @@ final class BrokerProperties {
         BrokerConfig.Builder builder = BrokerConfig.builder();
         parseSecurity(given, builder);
         SETTERS.keySet().stream()
-                .filter(key -> given.has(key) && !ignoreInvalidExpiration(key, given))
+                .filter(given::has)
                 .forEach(key -> given.offer(key, key, text -> KafkaAliases.withoutUnit(key, key, text)));
         KafkaAliases.offer(given);
         KafkaListeners.offer(given);
@@ -87,25 +87,6 @@ final class BrokerProperties {
             String message = String.valueOf(invalid.getMessage());
             throw new IllegalArgumentException(message + keysNamedIn(message, values), invalid);
         }
-    }
-
-    /** Earlier releases accepted this key with any value. Returns whether it is ignored, with a warning. */
-    private static boolean ignoreInvalidExpiration(String key, GivenProperties given) {
-        BrokerSetting<?> expiration = BrokerSetting.TRANSACTIONAL_ID_EXPIRATION;
-        if (!key.equals(expiration.key())) {
-            return false;
-        }
-        ConfigProblems problems = new ConfigProblems();
-        try {
-            expiration.checkText(KafkaAliases.withoutUnit(key, key, given.read(key)), problems);
-        } catch (IllegalArgumentException malformed) {
-            problems.add(key);
-        }
-        if (!problems.list().isEmpty()) {
-            given.warn("ignoring an invalid value: " + key + "=" + given.read(key)
-                    + "; transactional ids are kept for 7 days; use a positive time, or -1 for no limit");
-        }
-        return !problems.list().isEmpty();
     }
 
     /** The builder's errors use the names of its methods, which a properties file does not have. */

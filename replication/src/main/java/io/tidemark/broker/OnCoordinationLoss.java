@@ -6,13 +6,19 @@ public enum OnCoordinationLoss {
     STOP,
 
     /**
-     * Keeps serving reads, and writes with acks ALL for partitions that meet their min ISR and have at
+     * The default. Keeps serving reads, and writes with acks ALL for partitions that meet their min ISR and have at
      * least two in-sync replicas. Acks NONE and LEADER are rejected. ISRs cannot change and there is no controller, so
      * the failure of an in-sync replica blocks its partitions. A broker stops if the cluster continues without it. All
-     * brokers need this value, because followers must keep fetching too.
+     * brokers must continue, because followers must keep fetching too.
      *
-     * <p>The default, {@code on.coordination.loss=CONTINUE_SAFE}, is stricter: appends that require a leader epoch
-     * wait. So do read barriers, conditional appends and topics with unclean elections while a replica is out of sync.
+     * <p>Appends that require a leader epoch wait. So do read barriers, conditional appends and topics with unclean
+     * elections while a replica is out of sync.
+     */
+    CONTINUE_SAFE,
+
+    /**
+     * Like {@link #CONTINUE_SAFE}, but also serves the requests that wait there. An unclean election by brokers that
+     * still reach the coordination service can make their results wrong.
      */
     CONTINUE_ACKS_ALL
 }

@@ -2,6 +2,7 @@ package io.tidemark.broker;
 
 import io.tidemark.controller.KafkaTopicSettings;
 import io.tidemark.text.ConfigKeys;
+import io.tidemark.text.Spelling;
 import io.tidemark.wire.TransactionRequest;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -12,6 +13,7 @@ import java.util.regex.Pattern;
 /** Decides whether a key that sets nothing is ignored with a warning or rejected. */
 final class UnusedKeys {
     private static final int UNKNOWN_SHOWN_MAX = 5;
+    private static final int TYPO_EDITS_MAX = 2;
 
     /** Kafka's keys for its own implementation, or for features whose absence loses no records and grants no access. */
     private static final Pattern TUNING = ConfigKeys.anyOf("""
@@ -77,7 +79,7 @@ final class UnusedKeys {
             }
             if (key.equals("log.flush.interval.messages")) {
                 checkFlush(key, value, given);
-            } else if (!ConfigKeys.isSecurity(key) && TUNING.matcher(key).matches()) {
+            } else if (!ConfigKeys.isSecurity(key) && isTuning(key, known)) {
                 ignored.add(key);
             } else if (UNSUPPORTED.matcher(key).matches()) {
                 rejected.add("unsupported Kafka feature: key=" + key + " (remove it to run without the feature)");
@@ -94,6 +96,12 @@ final class UnusedKeys {
         }
         checkTransactionTimeout(given);
         checkRoles(given);
+    }
+
+    /** A pattern such as {@code transactional.*} also matches a misspelled {@code transactional.id.expiration.ms}. */
+    private static boolean isTuning(String key, Collection<String> known) {
+        return TUNING.matcher(key).matches()
+                && Spelling.nearest(key, known, TYPO_EDITS_MAX).isEmpty();
     }
 
     /** Only the value 1 promises anything about an acknowledged record. */

@@ -27,17 +27,15 @@ final class ClientKeys {
             compression.type,compression.codec delivery.timeout.ms
             enable.auto.commit,auto.commit.enable enable.idempotence
             fetch.max.bytes fetch.max.wait.ms,fetch.wait.max.ms group.id group.instance.id heartbeat.interval.ms
-            idle.yield.us linger.ms,queue.buffering.max.ms max.block.ms
+            idle.yield.us isolation.level linger.ms,queue.buffering.max.ms max.block.ms
             max.partition.fetch.bytes,fetch.message.max.bytes
             max.poll.interval.ms max.poll.records partitioner.class read.from read.in.place request.timeout.ms
-            retries,message.send.max.retries session.timeout.ms socket.connection.setup.timeout.ms zookeeper.connect
+            retries,message.send.max.retries session.timeout.ms socket.connection.setup.timeout.ms
+            transaction.timeout.ms transactional.id zookeeper.connect
             """.strip().split("\\s+", -1)).map(ConfigKeys::items).toList();
 
     /** Kafka's keys that are spelled almost like one above. */
     private static final Set<String> NOT_TYPOS = Set.of("fetch.min.bytes");
-
-    /** Earlier releases accepted keys that are spelled almost like these. */
-    private static final Set<String> LATER = Set.of("isolation.level", "transactional.id", "transaction.timeout.ms");
 
     private static final Set<String> KNOWN = known();
 
@@ -45,7 +43,7 @@ final class ClientKeys {
 
     /** Returns the key and its older names. */
     static List<String> namesOf(String key) {
-        if (!KNOWN.contains(key) && !LATER.contains(key)) {
+        if (!KNOWN.contains(key)) {
             throw new IllegalStateException("undeclared key: key=" + key);
         }
         return NAMES.stream().filter(names -> names.contains(key)).findFirst().orElse(List.of(key));
@@ -75,9 +73,7 @@ final class ClientKeys {
     }
 
     private static List<String> unread(Map<String, String> values) {
-        return values.keySet().stream()
-                .filter(key -> !KNOWN.contains(key) && !LATER.contains(key))
-                .toList();
+        return values.keySet().stream().filter(key -> !KNOWN.contains(key)).toList();
     }
 
     private static Set<String> known() {

@@ -1,7 +1,6 @@
 package io.tidemark.client;
 
 import io.tidemark.client.internal.ClientSetting;
-import io.tidemark.text.LogText;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,7 +11,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * The immutable configuration of a {@link Consumer}. Create one with {@link #builder()} or {@link #from(Properties)}.
@@ -104,23 +102,15 @@ public record ConsumerConfig(
                 Map.of("leader", ReadFrom.LEADER, "nearest", ReadFrom.NEAREST),
                 builder::readFrom);
         source.text(ClientSetting.CLIENT_RACK.key(), text -> builder.clientRack(text.isEmpty() ? null : text));
-        source.text(ClientSetting.ISOLATION_LEVEL.key(), text -> builder.isolationLevel(isolationLevelOf(text)));
+        source.choice(
+                ClientSetting.ISOLATION_LEVEL.key(),
+                Map.of(
+                        "read_uncommitted",
+                        IsolationLevel.READ_UNCOMMITTED,
+                        "read_committed",
+                        IsolationLevel.READ_COMMITTED),
+                builder::isolationLevel);
         return builder.build(source.problems());
-    }
-
-    /** Earlier releases ignored the key, so no value is rejected. A misspelled one must not expose aborted records. */
-    private static IsolationLevel isolationLevelOf(String text) {
-        if (text.isEmpty() || text.equalsIgnoreCase("read_uncommitted")) {
-            return IsolationLevel.READ_UNCOMMITTED;
-        }
-        if (!text.equalsIgnoreCase("read_committed")) {
-            LoggerFactory.getLogger(ConsumerConfig.class)
-                    .warn(
-                            "using read_committed for an unknown value: isolation.level={};"
-                                    + " write read_committed or read_uncommitted",
-                            LogText.escape(text));
-        }
-        return IsolationLevel.READ_COMMITTED;
     }
 
     /** Builds the configuration. Not thread-safe. */

@@ -95,9 +95,7 @@ public record ProducerConfig(
         source.instance(ClientSetting.PARTITIONER.key(), Partitioner.class, builder::partitioner);
         source.text(
                 ClientSetting.TRANSACTIONAL_ID.key(), text -> builder.transactionalId(text.isEmpty() ? null : text));
-        if (builder.transactionalId != null) {
-            source.millis(ClientSetting.TRANSACTION_TIMEOUT.key(), builder::transactionTimeout);
-        }
+        source.millis(ClientSetting.TRANSACTION_TIMEOUT.key(), builder::transactionTimeout);
         return builder.build(source.problems());
     }
 

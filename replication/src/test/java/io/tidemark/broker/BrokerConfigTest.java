@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.internal.BrokerSetting;
-import io.tidemark.broker.internal.OutagePolicy;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.coordination.TlsConfig;
@@ -40,16 +39,15 @@ class BrokerConfigTest {
     }
 
     @Test
-    void shouldGiveTheDefaultOutagePolicyItsOwnValue() {
-        Properties properties = everyKey();
-        assertEquals(
-                OutagePolicy.CONTINUE_ACKS_ALL, BrokerConfig.from(properties).outagePolicy());
-        properties.setProperty("on.coordination.loss", "continue_safe");
-        BrokerConfig written = BrokerConfig.from(properties);
-        properties.remove("on.coordination.loss");
+    void shouldReportTheModeForALossOfCoordination() {
+        assertEquals(OnCoordinationLoss.CONTINUE_SAFE, valid().build().onCoordinationLoss());
+        for (OnCoordinationLoss mode : OnCoordinationLoss.values()) {
+            Properties properties = everyKey();
+            properties.setProperty("on.coordination.loss", mode.name());
 
-        assertEquals(BrokerConfig.from(properties), written);
-        assertEquals(OnCoordinationLoss.CONTINUE_ACKS_ALL, written.onCoordinationLoss());
+            assertEquals(mode, BrokerConfig.from(properties).onCoordinationLoss());
+            assertEquals(mode, valid().onCoordinationLoss(mode).build().onCoordinationLoss());
+        }
     }
 
     @Test

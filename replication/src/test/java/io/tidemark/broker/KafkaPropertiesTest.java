@@ -43,9 +43,6 @@ class KafkaPropertiesTest {
             log.roll.hours=1 & log.cleanup.policy=compact         | segment.ms=3600000 & cleanup.policy=compact
             log.message.timestamp.after.max.ms=9223372036854775807 | broker.id=1
             transactional.id.expiration.ms=604800000              | broker.id=1
-            transactional.id.expiration.ms=0                      | transactional.id.expiration.ms=7d
-            transactional.id.expiration.ms=never                  | transactional.id.expiration.ms=7d
-            transactional.id.expiration.ms=                       | transactional.id.expiration.ms=7d
             transactional.id.expiration.ms=9223372036854775807    | transactional.id.expiration.ms=-1
             max.connections.per.ip.overrides=                     | broker.id=1
             listeners=plaintext://[::1]:9092                      | host=::1 & port=9092
@@ -62,6 +59,13 @@ class KafkaPropertiesTest {
             log.retention.hours=1 & retention.ms=1        | log.retention.hours conflicts with retention.ms
             log.retention.hours=7x                        | log.retention.hours must be a whole number
             log.retention.huors=1                         | (did you mean 'log.retention.hours'?)
+            transactional.id.expiraton.ms=1               | (did you mean 'transactional.id.expiration.ms'?)
+            group.consumer.sesion.timeout.ms=9000         | (did you mean 'group.consumer.session.timeout.ms'?)
+            transactional.id.expiration.ms=0              | is set by transactional.id.expiration.ms
+            transactional.id.expiration.ms=never          | transactional.id.expiration.ms must be
+            transactional.id.expiration.ms=               | transactional.id.expiration.ms must be
+            group.consumer.session.timeout.ms=99          | is set by group.consumer.session.timeout.ms
+            group.consumer.session.timeout.ms=1800001     | is set by group.consumer.session.timeout.ms
             log.segment.bytes=10                          | (from log.segment.bytes=10)
             log.segment.bytes=65536                       | segmentBytes is set by log.segment.bytes
             session.ttl.ms=20000                          | replicaLagMax is set by replica.lag.max.ms

@@ -50,6 +50,10 @@ class ClientPropertiesTest {
             acks=all request.required.acks=1  | acks conflicts with request.required.acks
             request.required.acks=2           | request.required.acks=2, allowed
             ack=1                             | (did you mean 'acks'?)
+            isolation.levle=read_committed    | (did you mean 'isolation.level'?)
+            transaction.id=orders             | (did you mean 'transactional.id'?)
+            transaction.timout.ms=5           | (did you mean 'transaction.timeout.ms'?)
+            transaction.timeout.ms=soon       | transaction.timeout.ms=soon, allowed
             securty.protocol=SSL              | (did you mean 'security.protocol'?)
             sasl.oauthbearer.secret=hush      | unsupported security key
             """)
@@ -59,6 +63,26 @@ class ClientPropertiesTest {
 
         assertTrue(message.contains(expected), message);
         assertFalse(message.contains("hush"), message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            isolation.levle=read_committed | (did you mean 'isolation.level'?)
+            isolation.level=read_commited  | allowed: read_committed, read_uncommitted
+            isolation.level=               | allowed: read_committed, read_uncommitted
+            """)
+    void shouldRejectAMisspelledIsolationLevel(String text, String expected) {
+        String message = assertThrows(IllegalArgumentException.class, () -> ConsumerConfig.from(lines(text)))
+                .toString();
+
+        assertTrue(message.contains(expected), message);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"read_committed,READ_COMMITTED", "READ_COMMITTED,READ_COMMITTED", "read_uncommitted,READ_UNCOMMITTED"})
+    void shouldReadTheIsolationLevel(String text, IsolationLevel expected) {
+        assertEquals(
+                expected, ConsumerConfig.from(lines("isolation.level=" + text)).isolationLevel());
     }
 
     private static Properties lines(String text) {

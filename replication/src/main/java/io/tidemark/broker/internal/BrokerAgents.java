@@ -96,16 +96,14 @@ public final class BrokerAgents {
             LogStore store,
             Coordination coordination,
             Dependencies dependencies,
-            ConductorObserver monitor,
-            boolean continuesAll) {
+            ConductorObserver monitor) {
         this.store = store;
         handoff = new ConnectionHandoff(config.lanes());
         security = dependencies.security();
         stores = new StoreSwitch(config.brokerId(), config.coordination(), coordination, dependencies.storeOpener());
         this.coordination = new CountedCoordination(config.brokerId(), stores);
         ensemble = new EnsembleView(this.coordination, this.coordination::isConnected);
-        boolean isContinuing = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
-        this.continuesAll = continuesAll;
+        continuesAll = config.onCoordinationLoss() == OnCoordinationLoss.CONTINUE_ACKS_ALL;
         portOverride = config.advertisedPort();
         long producerBytes = MemoryShare.PRODUCERS.of(config.memoryBytes());
         ProducerMemory producers = new ProducerMemory(producerBytes, config.lanes());
@@ -120,7 +118,7 @@ public final class BrokerAgents {
         ReplicationThrottle throttle = new ReplicationThrottle(config.replicationThrottleBytes());
         conductor = new ConductorAgent(new ConductorContext(
                 threadName(config, "conductor"),
-                identity(config, isContinuing),
+                identity(config),
                 this.coordination,
                 stores,
                 dependencies.transports(),
@@ -194,7 +192,7 @@ public final class BrokerAgents {
         });
     }
 
-    private ConductorContext.Identity identity(BrokerConfig config, boolean isContinuing) {
+    private ConductorContext.Identity identity(BrokerConfig config) {
         return new ConductorContext.Identity(
                 config.brokerId(),
                 config.advertisedHost(),
@@ -209,7 +207,7 @@ public final class BrokerAgents {
                 config.closeTimeout().dividedBy(2),
                 topicDefaults(config),
                 config.deleteTopicEnable(),
-                isContinuing,
+                config.onCoordinationLoss() != OnCoordinationLoss.STOP,
                 MemoryShare.PARTITIONS.of(config.memoryBytes()),
                 store.fileNames(),
                 new RetentionRules(config.retentionAge().toMillis(), config.retentionBytes()));

@@ -8,11 +8,13 @@ import static java.time.Duration.ofSeconds;
 
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.ControllerConfig;
+import io.tidemark.broker.OnCoordinationLoss;
 import io.tidemark.broker.ThreadingMode;
 import io.tidemark.broker.TimestampConfig;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.spi.TypedPath;
+import io.tidemark.group.GroupLimits;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStoreConfig;
@@ -292,10 +294,10 @@ public record BrokerSetting<T>(
                     .define("replication.throttle.bytes", LogConfig.UNLIMITED)
                     .between(1L, LogConfig.UNLIMITED)
                     .describedAs("Bytes per second sent to replicas that are being added; adjustable at run time"));
-    public static final BrokerSetting<OutagePolicy> ON_COORDINATION_LOSS = choice(
+    public static final BrokerSetting<OnCoordinationLoss> ON_COORDINATION_LOSS = choice(
             "onCoordinationLoss",
             COORDINATION_KEYS
-                    .define("on.coordination.loss", OutagePolicy.CONTINUE_SAFE)
+                    .define("on.coordination.loss", OnCoordinationLoss.CONTINUE_SAFE)
                     .describedAs("What leaders do while the coordination service is unreachable. `CONTINUE_ACKS_ALL`"
                             + " also serves requests that an unclean election could invalidate. Use one value on all"
                             + " brokers"));
@@ -342,9 +344,9 @@ public record BrokerSetting<T>(
             "groupConsumerSessionTimeout",
             GROUPS_AND_TRANSACTIONS
                     .define("group.consumer.session.timeout.ms", ofSeconds(45))
-                    .between(ofMillis(1), ofDays(25))
+                    .between(ofMillis(GroupLimits.SESSION_MIN_MS), ofMillis(GroupLimits.SESSION_MAX_MS))
                     .describedAs("How long a Kafka consumer with `group.protocol=consumer` stays a member without a"
-                            + " heartbeat. The broker uses 100 ms to 30 minutes"));
+                            + " heartbeat"));
     public static final BrokerSetting<Duration> GROUP_CONSUMER_HEARTBEAT_INTERVAL = duration(
             "groupConsumerHeartbeatInterval",
             GROUPS_AND_TRANSACTIONS
@@ -365,7 +367,7 @@ public record BrokerSetting<T>(
                     .define("transactional.id.expiration.ms", ofMillis(GroupSettings.ID_EXPIRATION_DEFAULT_MS))
                     .between(ofMillis(1), LogConfig.FOREVER)
                     .describedAs("How long an id without an open transaction keeps its epoch and its last outcome; -1"
-                            + " for no limit. The broker ignores an invalid value, with a warning"));
+                            + " for no limit"));
     public static final BrokerSetting<Long> TRANSACTIONAL_ID_MEMORY_BYTES = longInteger(
             "transactionalIdMemoryBytes",
             GROUPS_AND_TRANSACTIONS

@@ -157,7 +157,7 @@ final class SimBroker {
                     BrokerSecurity.none(),
                     links);
             broker = new BrokerAgents(
-                    config, BrokerAgents.openStore(config, dependencies), coordination, dependencies, observer, false);
+                    config, BrokerAgents.openStore(config, dependencies), coordination, dependencies, observer);
         }
 
         private void start() {
@@ -346,8 +346,7 @@ final class SimBroker {
                 .replicaLagMax(parameters.replicaLagMax())
                 .replicationThrottleBytes(parameters.throttleBytes())
                 .minIsr(parameters.minIsr())
-                .onCoordinationLoss(
-                        parameters.continues() ? OnCoordinationLoss.CONTINUE_ACKS_ALL : OnCoordinationLoss.STOP)
+                .onCoordinationLoss(parameters.continues() ? OnCoordinationLoss.CONTINUE_SAFE : OnCoordinationLoss.STOP)
                 .segmentBytes(parameters.segmentBytes())
                 .indexIntervalBytes(parameters.sizes().indexBytes())
                 .batchBytesMax(parameters.batchBytes())

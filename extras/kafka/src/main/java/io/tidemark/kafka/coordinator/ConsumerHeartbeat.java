@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.tidemark.group.ConsumerProtocol;
-import io.tidemark.group.GroupLimits;
 import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
@@ -199,10 +198,8 @@ public final class ConsumerHeartbeat {
         }
     }
 
-    /** The setting has Kafka's range, because earlier releases accepted the key and ignored it. */
     private int sessionMs() {
-        long configuredMs = broker.config().groupConsumerSessionTimeout().toMillis();
-        return (int) Math.max(GroupLimits.SESSION_MIN_MS, Math.min(configuredMs, GroupLimits.SESSION_MAX_MS));
+        return (int) broker.config().groupConsumerSessionTimeout().toMillis();
     }
 
     private int intervalMs(GroupReply.Summary member) {
