@@ -38,12 +38,6 @@ final class BackupRunCommand extends LocationCommand {
     /** Covers the close of the backup and of the client. */
     private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(20);
 
-    private enum FirstRun {
-        DONE,
-        FAILED,
-        REPLACED
-    }
-
     @Mixin
     private ClusterOptions cluster = new ClusterOptions();
 
@@ -137,24 +131,28 @@ final class BackupRunCommand extends LocationCommand {
         }
     }
 
-    /** Fails at once for a wrong location or missing rights, and needs no lease to end. */
-    private FirstRun tryFirst(Backup.Builder builder, Client client) throws InterruptedException {
+    /**
+     * Makes the first point on this thread, because a started backup only warns of a wrong location, a full store or
+     * missing rights. Returns the builder of the backup that follows. That disregards the lease, which a signal or a
+     * failure of the store can keep this run from removing.
+     */
+    private Backup.Builder runFirst(Client client, boolean copiesAgain) throws InterruptedException {
         try {
-            var unused = builder.runOnce(client);
-            return FirstRun.DONE;
+            var unused = withProgress(printing(copiesAgain)).runOnce(client);
+            return printing(false).takeOver();
         } catch (BackupException e) {
             if (!(e.getCause() instanceof WriterFencedException)) {
                 throw e;
             }
             err().println("another writer has taken the backup over; this one continues when that one stops");
-            return FirstRun.REPLACED;
+            return printing(copiesAgain);
         } catch (TidemarkException e) {
             if (!e.retriable() || e instanceof ClientClosedException) {
                 throw e;
             }
             err().println("the backup has failed, and tries again: "
                     + LogText.escapeWhole(String.valueOf(e.getMessage())));
-            return FirstRun.FAILED;
+            return printing(copiesAgain).takeOver();
         }
     }
 
@@ -173,23 +171,21 @@ final class BackupRunCommand extends LocationCommand {
         }
     }
 
-    /** A signal or a failure of the store can keep the first run from removing its lease, so that is disregarded. */
     private Backup start(Client client, boolean copiesAgain, Shutdown shutdown) throws InterruptedException {
         try {
-            FirstRun first = tryFirst(withProgress(builder(copiesAgain)).onPoint(this::printPoint), client);
-            Backup.Builder next = builder(copiesAgain && first != FirstRun.DONE).onPoint(this::printPoint);
-            return (first == FirstRun.REPLACED ? next : next.takeOver()).start(client);
+            return runFirst(client, copiesAgain).start(client);
         } catch (InterruptedException | RuntimeException e) {
             if (!shutdown.isRequested()) {
                 throw e;
             }
             // A signal during the first run leads to a last point too.
             var unused = Thread.interrupted();
-            return builder(false).onPoint(this::printPoint).takeOver().start(client);
+            return printing(false).takeOver().start(client);
         }
     }
 
-    private void printPoint(BackupDescription backup) {
-        print(json -> BackupJson.write(json, backup), rows -> rows.addPoint(backup));
+    private Backup.Builder printing(boolean copiesAgain) {
+        return builder(copiesAgain)
+                .onPoint(backup -> print(json -> BackupJson.write(json, backup), rows -> rows.addPoint(backup)));
     }
 }
