@@ -108,6 +108,20 @@ class FileOwnerTest {
     }
 
     @Test
+    void shouldKeepTwoOwnersApartWhenAnOpenLogIsBackedUp() throws Exception {
+        final Path backup = root.resolve("backup");
+        Log.backup(data, backup);
+        giveToService("data");
+        try (Log log = Log.openShared(data, LogConfig.defaults())) {
+            log.backup(backup);
+            log.append(new byte[10]);
+            log.positions().commit("reader", log.logEndOffset());
+        }
+        assertOwnedByService(data);
+        assertEquals(0, Files.getAttribute(backup.resolve("meta.properties"), "unix:uid"));
+    }
+
+    @Test
     void shouldChangeNoOtherFile() throws Exception {
         giveToService("data");
         final Path other = Files.writeString(data.resolve("notes"), "text");

@@ -119,7 +119,7 @@ final class BrokerLifecycle {
         BrokerAgents.Dependencies dependencies = SystemDependencies.ofBroker(config, security, limits, stores, disk);
         LogStore opened = BrokerAgents.openStore(config, dependencies);
         store = opened;
-        config = config.with(BrokerSetting.COORDINATION, embedded.start(shared.isEmpty(), opened.life()));
+        config = config.with(BrokerSetting.COORDINATION, embedded.start(shared.isEmpty(), opened.life(), disk));
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
         config = DefaultRetention.resolve(config, opened.life());
         recoverLogs(opened);

@@ -8,6 +8,7 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.spi.Uninterruptibly;
 import io.tidemark.log.StoreLife;
+import io.tidemark.log.io.FileSystem;
 import io.tidemark.move.Store;
 import io.tidemark.text.LogText;
 import java.io.IOException;
@@ -70,12 +71,13 @@ final class EmbeddedCoordination {
      *
      * @param opensStore false if the host has passed in a client
      */
-    String start(boolean opensStore, StoreLife directory) {
+    String start(boolean opensStore, StoreLife directory, FileSystem files) {
         // Reading it again may wait for the disk.
         Optional<String> bound = directory.identity().clusterId();
         clusterId = () -> bound.or(() -> directory.identity().clusterId());
         try {
-            MoveMembersFile moves = new MoveMembersFile(config.dataDirectory().resolve(LocalMetadata.DIRECTORY));
+            MoveMembersFile moves =
+                    new MoveMembersFile(files, config.dataDirectory().resolve(LocalMetadata.DIRECTORY));
             file = moves;
             if (opensStore) {
                 startOwn(moves);

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.coordination.spi.SystemSeam;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -34,7 +33,7 @@ final class MoveMembersFile {
     private static final int BYTES_MAX = 1 << 20;
     private static final int USED_MAX = 16;
 
-    private final FileSystem files = new SystemFileSystem();
+    private final FileSystem files;
     private final Path root;
 
     /** The store that the broker used last; empty before the first move. */
@@ -48,8 +47,13 @@ final class MoveMembersFile {
     /** The ensembles that the cluster has used, which may not run any more. */
     private final Set<String> used = new LinkedHashSet<>();
 
-    /** Reads the file in a broker's {@link LocalMetadata#DIRECTORY}, if there is one. */
-    MoveMembersFile(Path root) throws IOException {
+    /**
+     * Reads the file in a broker's {@link LocalMetadata#DIRECTORY}, if there is one.
+     *
+     * @param files has locked the data directory, so that root's new files get its owner
+     */
+    MoveMembersFile(FileSystem files, Path root) throws IOException {
+        this.files = files;
         this.root = root;
         if (!files.exists(path())) {
             return;

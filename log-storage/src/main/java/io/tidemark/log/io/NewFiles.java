@@ -13,7 +13,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -23,15 +25,8 @@ import org.jspecify.annotations.Nullable;
  * in its own directory makes no further system call. Thread-safe.
  */
 final class NewFiles {
-    /** The files whose access is copied, in the order of preference. Salvage replaces them if they are corrupt. */
-    private static final List<String> MODELS = List.of("partition.metadata", "meta.properties");
-
-    /** Other programs use the further names too, so they count only in the directory that this process has locked. */
-    private static final List<String> LOCKED_MODELS =
-            List.of("partition.metadata", "meta.properties", "tidemark.properties", ".lock");
-
-    /** How many directories are searched for one, from that of the new file upwards. */
-    private static final int LEVELS = 3;
+    /** The files of a locked directory whose access is copied, in the order of preference. */
+    private static final List<String> MODELS = List.of("meta.properties", "tidemark.properties", ".lock");
 
     private static final int READ = 0b100_100_100;
     private static final int WRITE = 0b010_010_010;
@@ -52,14 +47,14 @@ final class NewFiles {
     }
 
     private final boolean isTool = Boolean.getBoolean("tidemark.tool");
+
+    /** On JDK 17, {@code UnixSystem.getUid} returns 0 for any user without a name, as containers often have. */
     private final boolean isRoot = "root".equals(System.getProperty("user.name"));
+
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    /** The data directory or archive that was locked last. A search for a model ends there. */
-    private volatile @Nullable Path locked;
-
-    /** That directory if it belongs to a service that runs as root, whose rolls then search for no model. */
-    private volatile @Nullable Path rootsOwn;
+    /** The access of new files below each data directory, backup or archive that was locked. Empty for a service. */
+    private final Map<Path, Access> models = new ConcurrentHashMap<>();
 
     /** Opens a file for writing, with options that may create it. */
     FileChannel open(Path file, Set<StandardOpenOption> options) throws IOException {
@@ -82,26 +77,22 @@ final class NewFiles {
 
     /** Runs before the lock is taken, because setting the mode closes a descriptor, which would release that lock. */
     void createLock(Path file) throws IOException {
-        locked = file.toAbsolutePath().normalize().getParent();
-        rootsOwn = null;
-        Access model = modelFor(file);
-        rootsOwn = model == null && !isTool ? file.getParent() : null;
-        final Path directory = file.toAbsolutePath().resolveSibling(".");
-        if (model == null && isTool && isRoot && hasModes(file)) {
-            // An empty directory into which root restores a log. The lock file is then the model for the others.
-            final Access own = Access.of(directory);
-            // Kubernetes gives a volume to root, and lets the service write through its group.
-            final boolean isForGroup = (own.mode & SET_GROUP) != 0 && (own.mode & GROUP_WRITE) != 0;
-            final int mode = (own.mode & READ) | (isForGroup ? GROUP_WRITE : 0);
-            model = own.uid == 0 && !isForGroup ? null : new Access(own.uid, own.gid, mode);
+        if (!(isTool || isRoot)
+                || !file.getFileSystem().supportedFileAttributeViews().contains("unix")) {
+            return;
         }
-        if (model != null) {
-            try {
-                apply(model, Files.createFile(file), false);
-            } catch (final FileAlreadyExistsException e) {
-                if (isRoot && model.uid != 0) {
-                    requireNoLink(file);
-                }
+        final Path directory = file.toAbsolutePath().resolveSibling(".");
+        final Access model = modelIn(directory);
+        if (model == null) {
+            models.remove(directory.normalize());
+            return;
+        }
+        models.put(directory.normalize(), model);
+        try {
+            apply(model, Files.createFile(file), false);
+        } catch (final FileAlreadyExistsException e) {
+            if (isRoot && model.uid != 0) {
+                requireNoLink(file);
             }
         }
     }
@@ -122,34 +113,31 @@ final class NewFiles {
         }
     }
 
-    private static boolean hasModes(Path path) {
-        return path.getFileSystem().supportedFileAttributeViews().contains("unix");
-    }
-
-    /** Returns null if the file is in no log, or if this process creates files as they are. */
-    private @Nullable Access modelFor(Path path) {
-        final Path own = rootsOwn;
-        if (!(isTool || isRoot) || (own != null && path.startsWith(own)) || !hasModes(path)) {
+    /** Returns null if this process creates files in the directory as they are. */
+    private @Nullable Access modelIn(Path directory) throws IOException {
+        final Access own = Access.of(directory);
+        if ((own.mode & STICKY) != 0) {
+            // Anybody can put a model into /tmp.
             return null;
         }
-        Path directory = path.toAbsolutePath().normalize().getParent();
-        for (int level = 0; level < LEVELS && directory != null; level++) {
-            final boolean isLocked = directory.equals(locked);
-            for (final String name : isLocked ? LOCKED_MODELS : MODELS) {
-                final Path model = directory.resolve(name);
-                try {
-                    if (model.toFile().exists() && Files.isRegularFile(model, NOFOLLOW_LINKS)) {
-                        final boolean isOwn = !isTool && Access.get(model, "unix:uid") == 0;
-                        // Anybody can put such a file into /tmp.
-                        return isOwn || (Access.of(directory.resolve(".")).mode & STICKY) != 0
-                                ? null
-                                : Access.of(model);
-                    }
-                } catch (final IOException deleted) {
-                    // The next one serves as well.
-                }
+        for (final String name : MODELS) {
+            if (Files.isRegularFile(directory.resolve(name), NOFOLLOW_LINKS)) {
+                final Access model = Access.of(directory.resolve(name));
+                return isTool || model.uid != 0 ? model : null;
             }
-            directory = isLocked ? null : directory.getParent();
+        }
+        // An empty directory into which root restores a log.
+        // Kubernetes gives a volume to root, and lets the service write through its group.
+        final boolean isForGroup = (own.mode & SET_GROUP) != 0 && (own.mode & GROUP_WRITE) != 0;
+        final int mode = (own.mode & READ) | (isForGroup ? GROUP_WRITE : 0);
+        return isTool && isRoot && (own.uid != 0 || isForGroup) ? new Access(own.uid, own.gid, mode) : null;
+    }
+
+    private @Nullable Access modelFor(Path path) {
+        for (final Map.Entry<Path, Access> locked : models.entrySet()) {
+            if (path.toAbsolutePath().resolveSibling(".").normalize().startsWith(locked.getKey())) {
+                return locked.getValue();
+            }
         }
         return null;
     }
