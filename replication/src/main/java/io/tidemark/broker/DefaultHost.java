@@ -64,10 +64,7 @@ final class DefaultHost {
         return resolved;
     }
 
-    /**
-     * Earlier releases listened on 127.0.0.1, which works on a single machine and behind a proxy. Clients and
-     * certificates may name that address.
-     */
+    /** 127.0.0.1 works on a single machine and behind a proxy, and clients and certificates may name that address. */
     private static boolean staysOnLoopback(BrokerConfig config, MemberHosts hosts) {
         if (config.isGiven(BrokerSetting.ADVERTISED_HOST)) {
             return !config.advertisedHost().equals(hosts.advertised());

@@ -258,9 +258,8 @@ public interface Admin {
     /**
      * Returns the offsets, sizes and retention of topics, and the times of their latest records.
      *
-     * <p>A figure is unknown, and nothing fails, if its broker is down or does not reply within three seconds. Sizes,
-     * times and default retention are also unknown on brokers of release 0.8 or earlier. With access rules, sizes and
-     * default retention need the right to describe the cluster.
+     * <p>A figure is unknown, and nothing fails, if its broker is down or does not reply within three seconds. With
+     * access rules, sizes and default retention need the right to describe the cluster.
      *
      * @param topics the topic names; empty for those of {@link #listTopics()}
      * @throws UnknownTopicException if a named topic does not exist
@@ -286,8 +285,8 @@ public interface Admin {
      * Asks a broker for the release that it runs.
      *
      * @param brokerId the broker id
-     * @return a number such as {@code 0.6.0} or {@code 0.6.0-dev}, or {@code unknown} if the broker does not know it;
-     *     empty for release 0.5 or earlier
+     * @return a number such as {@code 0.9.0} or {@code 0.9.0-dev}, or {@code unknown} if the broker does not know it;
+     *     never empty
      * @throws TidemarkException if the broker is unknown or does not reply
      */
     Optional<String> brokerRelease(int brokerId);
@@ -296,7 +295,7 @@ public interface Admin {
      * Asks a broker for the members of the embedded ZooKeeper. The broker need not run one of them.
      *
      * @param brokerId the broker id
-     * @return the members and their states; empty with any other coordination service, and from an earlier release
+     * @return the members and their states; empty with any other coordination service
      * @throws TidemarkException if the broker is unknown or does not reply
      */
     List<EnsembleMember> ensembleMembers(int brokerId);

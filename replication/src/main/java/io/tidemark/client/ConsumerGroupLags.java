@@ -19,7 +19,7 @@ public record ConsumerGroupLags(List<Group> groups, boolean isComplete) {
      * @param state as in {@link ConsumerGroupDescription}
      * @param members the number of members
      * @param lag the offsets between its positions and the partitions' last records, in total; null if a partition's
-     *     leader did not reply. On a leader of release 0.8 or earlier, the markers after the last record count too
+     *     leader did not reply
      * @param oldestUnread the earliest timestamp of the first unread record of each partition; null if there is no lag,
      *     or if any of them is {@linkplain Admin#topicUsage unknown}
      */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 enum TemporaryErrors implements Predicate<Throwable> {
     /** A data store cannot be reached, or cannot take any write. */
     OUTAGES,
-    /** The list of release 0.6. One record can cause some of its errors. */
+    /** Errors that may pass. One record can cause some of them. */
     TRANSIENT,
     NONE;
 
