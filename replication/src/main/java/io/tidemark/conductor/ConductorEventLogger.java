@@ -2,8 +2,8 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.StoredPartition;
-import io.tidemark.conductor.session.BrokerIdInUseException;
 import io.tidemark.conductor.session.Registration;
+import io.tidemark.conductor.session.RegistrationBlockedException;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Key;
 import io.tidemark.log.DiskFullException;
@@ -174,7 +174,7 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
             LOG.warn("Broker {} is waiting for its coordination store: {}", brokerId, LogText.escape(lastFailure));
         } else if (cause instanceof CoordinationException || Long.bitCount(unexpectedFailures.incrementAndGet()) != 1) {
             LOG.debug("Broker {} is retrying a failed coordination call", brokerId, cause);
-        } else if (cause instanceof BrokerIdInUseException) {
+        } else if (cause instanceof RegistrationBlockedException) {
             LOG.warn("Broker {} cannot register yet: {}", brokerId, LogText.escape(lastFailure));
         } else if (cause instanceof DiskFullException) {
             LOG.warn("Broker {} is waiting for disk space: {}", brokerId, cause.getMessage());
@@ -306,6 +306,17 @@ final class ConductorEventLogger implements RoleDriver.Failures, StrayLogReconci
     void evicted(Replica controller, Set<Replica> witnesses) {
         String reason = controller.broker() == brokerId ? "its session has ended" : "it is unreachable";
         LOG.info("Broker {} evicted controller {}: {}; witnesses={}", brokerId, controller, reason, witnesses);
+    }
+
+    void outdatedBrokers(List<Integer> brokers) {
+        LOG.error(
+                "Broker {} treats brokers of a release before 0.9 as down: brokers={}; stop or upgrade them",
+                brokerId,
+                brokers);
+    }
+
+    void outdatedControllerEvicted(Replica controller) {
+        LOG.warn("Broker {} evicted controller {}: it runs a release before 0.9", brokerId, controller);
     }
 
     void silenceLimit(long limitNs) {

@@ -64,7 +64,9 @@ final class ControlPlane
     private final IsrProposals proposals;
     private final HandoverRequests handovers;
     private final ControllerDriver controller;
+    private final OutdatedBrokers outdated;
     private final PeerListener peerListener;
+    private final ControllerEviction eviction;
     private final FailureDetector detector;
     private final SilenceDetector silence;
     private final IsolatedLeaders isolatedLeaders;
@@ -125,8 +127,9 @@ final class ControlPlane
         shutdown = new ControlledShutdown(brokerId, self.leaveTimeout().toNanos(), view, session, calls, this);
 
         ReturningBrokers returning = new ReturningBrokers(state.lease(), self.sessionTtl());
-        peerListener = new PeerListener(state, lanes, metadata, controller, session, moves, returning, this);
-        ControllerEviction eviction = new ControllerEviction(coordination, calls, peerListener);
+        outdated = new OutdatedBrokers(log);
+        peerListener = new PeerListener(state, lanes, metadata, controller, session, moves, returning, outdated, this);
+        eviction = new ControllerEviction(coordination, calls, peerListener);
         detector = new FailureDetector(transport, handshakes, view, controller, eviction, peerListener);
         PeerContext peers = new PeerContext(transport, handshakes, view, eviction);
         silence = new SilenceDetector(peers, self.silenceMaxNs(), peerListener, nowNs);
@@ -186,6 +189,9 @@ final class ControlPlane
             count += detector.tick(nowNs);
             silence.tick(nowNs);
             isolatedLeaders.tick(nowNs);
+            if (session.registration() != null) {
+                outdated.tick(eviction, nowNs);
+            }
             replacement.tick(state.lease().isLapsed(), nowNs);
             count += metadata.tick(nowNs);
             count += state.missedElections().tick(metadata, nowNs);

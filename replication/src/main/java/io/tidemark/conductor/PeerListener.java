@@ -32,6 +32,7 @@ final class PeerListener
     private final BrokerSession session;
     private final MoveParticipant moves;
     private final ReturningBrokers returning;
+    private final OutdatedBrokers outdated;
     private final ControlPlane plane;
 
     PeerListener(
@@ -42,6 +43,7 @@ final class PeerListener
             BrokerSession session,
             MoveParticipant moves,
             ReturningBrokers returning,
+            OutdatedBrokers outdated,
             ControlPlane plane) {
         brokerId = state.context().identity().brokerId();
         maintenance = state.context().maintenance();
@@ -53,12 +55,14 @@ final class PeerListener
         this.session = session;
         this.moves = moves;
         this.returning = returning;
+        this.outdated = outdated;
         this.plane = plane;
     }
 
     @Override
     public void brokers(Map<Integer, KnownBroker> registered) {
-        returning.onStored(registered);
+        session.brokersChanged();
+        returning.onStored(outdated.exclude(registered));
         applyBrokers();
     }
 
@@ -107,7 +111,11 @@ final class PeerListener
 
     @Override
     public void evicted(Replica dead, Set<Replica> witnesses) {
-        log.evicted(dead, witnesses);
+        if (outdated.contains(dead)) {
+            log.outdatedControllerEvicted(dead);
+        } else {
+            log.evicted(dead, witnesses);
+        }
     }
 
     @Override

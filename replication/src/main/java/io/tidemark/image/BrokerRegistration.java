@@ -4,6 +4,7 @@ import io.tidemark.log.FileNames;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.partition.Durability;
 import io.tidemark.wire.PartitionLanes;
+import io.tidemark.wire.Schema;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,6 +72,11 @@ public record BrokerRegistration(
     /** Returns the oldest incarnation whose ISR or ELR entries are still valid under the given durability. */
     public long keptSince(Durability durability) {
         return durability == Durability.FSYNCED ? Math.max(storedSince, copiedAt) : intactSince;
+    }
+
+    /** Returns whether the broker's release is too old to run beside this one (R12b). */
+    public boolean isOutdated() {
+        return schemaVersion < Schema.OLDEST_VERSION;
     }
 
     public boolean isRunning() {

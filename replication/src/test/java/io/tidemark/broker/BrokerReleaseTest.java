@@ -70,6 +70,6 @@ class BrokerReleaseTest {
     private static void register(Cluster cluster, int id, ServerSocket address, String moreFields) {
         cluster.write(MetadataKeys.brokerId(id), """
                 {"broker":%d,"incarnation":1,"intactSince":1,"storedSince":1,"host":"127.0.0.1","port":%d,\
-                "rack":"","storageId":"s","status":"RUNNING"%s}""".formatted(id, address.getLocalPort(), moreFields));
+                "rack":"","storageId":"s","status":"RUNNING","schemaVersion":7%s}""".formatted(id, address.getLocalPort(), moreFields));
     }
 }

@@ -59,8 +59,8 @@ public final class ControllerEviction {
                 });
     }
 
-    /** Starts an eviction unless one was just attempted. The witnesses exclude this broker. */
-    int evict(Replica process, Set<Replica> witnesses, long nowNs) {
+    /** Starts an eviction and returns 1, or 0 if one was just attempted. The witnesses exclude this broker. */
+    public int evict(Replica process, Set<Replica> witnesses, long nowNs) {
         if (isInFlight || nextNs - nowNs > 0) {
             return 0;
         }

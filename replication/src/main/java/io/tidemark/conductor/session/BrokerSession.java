@@ -18,9 +18,11 @@ import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
+import io.tidemark.wire.Schema;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -132,7 +134,7 @@ public final class BrokerSession {
     private boolean hasRegistered;
 
     /** Whether the last attempt found another process's registration, whose end makes the next attempt due. */
-    private boolean isIdTaken;
+    private boolean isBlocked;
 
     /** The first incarnation that this process began. */
     private long firstIncarnation = Long.MAX_VALUE;
@@ -166,7 +168,7 @@ public final class BrokerSession {
         if (probe != null && probeDeadlineNs - now <= 0) {
             failed(
                     attempt,
-                    new BrokerIdInUseException(
+                    new RegistrationBlockedException(
                             "the broker id is registered by a process that does not reply:" + " brokerId="
                                     + profile.brokerId() + "; waiting for it to reply or for its session to expire"));
             return 1;
@@ -201,13 +203,17 @@ public final class BrokerSession {
         registration = moved;
     }
 
+    /** Makes the next attempt due if the last one has found a registration that may have ended now. */
+    public void brokersChanged() {
+        if (isBlocked) {
+            isBlocked = false;
+            nextAttemptNs = nowNs;
+        }
+    }
+
     /** Ends the incarnation if its key was deleted or replaced. Ignores revisions older than the registration. */
     public void ownKeySeen(Optional<Entry> entry, long revision) {
         Registration current = registration;
-        if (isIdTaken && entry.isEmpty()) {
-            isIdTaken = false;
-            nextAttemptNs = nowNs;
-        }
         if (current == null || revision < current.version().createRevision()) {
             return;
         }
@@ -337,7 +343,7 @@ public final class BrokerSession {
 
     private void open() {
         state = State.OPENING;
-        isIdTaken = false;
+        isBlocked = false;
         int current = ++attempt;
         calls.then(
                 coordination.openSession(profile.sessionTtl()),
@@ -427,6 +433,10 @@ public final class BrokerSession {
                 resolveExisting(current, with, clusterId, found);
                 return;
             }
+            if (!found.outdatedBrokers().isEmpty()) {
+                awaitUpgrade(current, found.outdatedBrokers());
+                return;
+            }
             long counted = MetadataJson.numberOf(found.incarnation());
             // A lost registration request has already used an incarnation in the directory.
             long incarnation = Math.max(counted, directory.incarnation()) + 1;
@@ -448,6 +458,20 @@ public final class BrokerSession {
                 reject("the coordination service holds a value that cannot be read: " + broken.getMessage());
             }
         }
+    }
+
+    /**
+     * Waits until no outdated broker is registered (R12b). This follows the removal of the broker's own stale
+     * registration, so that the brokers of a killed cluster need not wait for each other's sessions to expire.
+     */
+    private void awaitUpgrade(int current, List<Integer> outdated) {
+        String reason = "brokers of a release before 0.9 are registered: brokers=" + outdated + "; "
+                + Schema.UPGRADE_STEP + "; the registration of a killed broker ends with its session";
+        endLapse(reason);
+        if (hasRegistered) {
+            events.waiting(reason);
+        }
+        failed(current, new RegistrationBlockedException(reason));
     }
 
     private void obey(int current, StoreMarker marker) {
@@ -549,7 +573,7 @@ public final class BrokerSession {
             } else {
                 String reason = problem + "; no such broker replies at that address, so this one waits until its"
                         + " session has expired; if it is still running, stop it or give each broker its own id";
-                failed(current, new BrokerIdInUseException(reason));
+                failed(current, new RegistrationBlockedException(reason));
             }
         });
     }
@@ -584,7 +608,9 @@ public final class BrokerSession {
                         + "; stop that broker first, or give this one its own id and an empty directory");
             } else if (isServing || replace == null) {
                 // Its address may be unreachable only from here.
-                failed(current, new BrokerIdInUseException(copyProblem(other) + "; waiting for its session to end"));
+                failed(
+                        current,
+                        new RegistrationBlockedException(copyProblem(other) + "; waiting for its session to end"));
             } else {
                 replace.run();
             }
@@ -722,7 +748,7 @@ public final class BrokerSession {
             reject("the coordination client was closed, or has failed and logged the cause: " + failure.getMessage());
             return;
         }
-        isIdTaken = failure instanceof BrokerIdInUseException;
+        isBlocked = failure instanceof RegistrationBlockedException;
         if (!(failure instanceof SessionExpiredException)) {
             events.attemptFailed(failure);
         }

@@ -3,11 +3,13 @@ package io.tidemark.conductor.session;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
+import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.MetadataCheckpoint;
+import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
@@ -30,7 +32,8 @@ record RegistrationKeys(
         Optional<Entry> checkpoint,
         long knownEpoch,
         MetadataCheckpoint knownCheckpoint,
-        Optional<String> lostState) {
+        Optional<String> lostState,
+        List<Integer> outdatedBrokers) {
 
     static CompletionStage<RegistrationKeys> read(
             Coordination coordination,
@@ -50,10 +53,14 @@ record RegistrationKeys(
                 MetadataKeys.brokerCheckpoint(brokerId))) {
             reads.add(coordination.get(key, ReadMode.LINEARIZABLE).toCompletableFuture());
         }
+        CompletableFuture<Listing> brokers = coordination
+                .list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE)
+                .toCompletableFuture();
         return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+                .thenCompose(done -> brokers)
                 .thenCombine(
                         findLostState.get(),
-                        (done, lostState) -> new RegistrationKeys(
+                        (registered, lostState) -> new RegistrationKeys(
                                 reads.get(0).join(),
                                 reads.get(1).join(),
                                 reads.get(2).join(),
@@ -61,7 +68,25 @@ record RegistrationKeys(
                                 reads.get(4).join(),
                                 knownEpoch,
                                 knownCheckpoint,
-                                lostState));
+                                lostState,
+                                outdatedAmong(registered)));
+    }
+
+    private static List<Integer> outdatedAmong(Listing registered) {
+        return registered.entries().stream()
+                .filter(RegistrationKeys::isOutdated)
+                .flatMap(entry -> MetadataKeys.brokerOf(entry.key()).stream())
+                .sorted()
+                .toList();
+    }
+
+    private static boolean isOutdated(Entry entry) {
+        try {
+            return MetadataJson.decodeBroker(entry.key().path(), entry.value()).isOutdated();
+        } catch (MetadataFormatException broken) {
+            // The watch of the registrations reports and skips it.
+            return false;
+        }
     }
 
     /** Returns the evidence that the store is older than the data directory (R17), or null. */

@@ -9,6 +9,7 @@ import io.tidemark.conductor.ConductorQueue;
 import io.tidemark.conductor.cluster.BrokersWatch;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.conductor.cluster.KnownBroker;
+import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.controller.VirtualCluster;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
@@ -21,6 +22,7 @@ import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.wire.Schema;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -88,6 +90,55 @@ class BrokerSessionTest {
         assertEquals(2, stored(1).incarnation());
     }
 
+    // R12b: a killed cluster of release 0.8, in which broker 2 is replaced and broker 3 stays down.
+    @Test
+    void shouldWaitUntilNoOutdatedBrokerIsRegistered() {
+        cluster.put(MetadataKeys.CLUSTER_ID, "c1");
+        List.of(1, 2, 3).forEach(this::registerOutdated);
+        Subject first = new Subject(1, "storage-1");
+        first.directory.incarnation = 1;
+        cluster.advance(Duration.ofSeconds(30));
+        assertTrue(cluster.entry(MetadataKeys.brokerId(1)).isEmpty());
+        assertWaitsFor("[2, 3]", first);
+
+        Subject second = new Subject(2, "storage-2");
+        second.directory.incarnation = 1;
+        cluster.advance(Duration.ofSeconds(30));
+        assertWaitsFor("[3]", first);
+        assertWaitsFor("[3]", second);
+
+        cluster.delete(MetadataKeys.brokerId(3));
+        cluster.advance(Duration.ofMillis(200));
+        assertEquals(2, stored(1).incarnation());
+        assertEquals(2, stored(2).incarnation());
+    }
+
+    @Test
+    void shouldReportAnOutdatedBrokerThatKeepsARunningOneFromRegisteringAgain() {
+        Subject subject = new Subject(1, "storage-1");
+        cluster.await("registered", () -> subject.registered.size() == 1);
+        registerOutdated(2);
+
+        cluster.delete(MetadataKeys.brokerId(1));
+
+        cluster.await("waiting", () -> subject.waiting.contains("brokers=[2]"));
+        cluster.delete(MetadataKeys.brokerId(2));
+        cluster.await("registered again", () -> subject.registered.size() == 2);
+    }
+
+    private void registerOutdated(int broker) {
+        String current = new String(MetadataJson.encode(Records.broker(broker, 1)), StandardCharsets.UTF_8);
+        cluster.put(MetadataKeys.brokerId(broker), current.replaceFirst("(?<=schemaVersion.:)\\d+", "6"));
+    }
+
+    private static void assertWaitsFor(String brokers, Subject subject) {
+        assertEquals(List.of(), subject.registered);
+        assertNull(subject.rejected);
+        String message =
+                String.valueOf(subject.failures.get(subject.failures.size() - 1).getMessage());
+        assertTrue(message.contains("brokers=" + brokers + "; " + Schema.UPGRADE_STEP), message);
+    }
+
     @Test
     void shouldRejectACurrentCopyOnceThePausedOriginalReplies() {
         Subject copy = copyOfRegistered(1);
@@ -119,7 +170,7 @@ class BrokerSessionTest {
 
         assertEquals(List.of(), copy.registered);
         assertEquals(1, stored(1).incarnation());
-        assertTrue(copy.failures.get(0) instanceof BrokerIdInUseException, copy.failures::toString);
+        assertTrue(copy.failures.get(0) instanceof RegistrationBlockedException, copy.failures::toString);
     }
 
     @Test
@@ -138,7 +189,7 @@ class BrokerSessionTest {
                 "",
                 "storage-1",
                 BrokerRegistration.Status.RUNNING,
-                1,
+                Schema.VERSION,
                 null,
                 0,
                 0,
@@ -198,7 +249,7 @@ class BrokerSessionTest {
 
         cluster.advance(Duration.ofSeconds(30));
         assertEquals("storage-wiped", stored(1).storageId());
-        assertTrue(after.failures.get(0) instanceof BrokerIdInUseException, after.failures::toString);
+        assertTrue(after.failures.get(0) instanceof RegistrationBlockedException, after.failures::toString);
         int attempts = after.failures.size();
         cluster.await("the start of a backoff", () -> after.failures.size() > attempts);
         cluster.faults().partition(before.client);
@@ -692,7 +743,7 @@ class BrokerSessionTest {
             BrokersWatch.open(client, broker, queue, new BrokersWatch.Events() {
                 @Override
                 public void brokers(Map<Integer, KnownBroker> brokers) {
-                    // Only the own key matters here.
+                    session.brokersChanged();
                 }
 
                 @Override
