@@ -36,7 +36,7 @@ public final class BarrierRounds {
     public void send(ServedPartition partition, PartitionLeader leader, long round) {
         for (int i = 0; i < partition.entries.size(); i++) {
             FetchEntry entry = partition.entries.get(i);
-            if (entry.rounds.asked < round && isOfMember(entry, leader) && knowsRounds(entry.session)) {
+            if (entry.rounds.asked < round && isOfMember(entry, leader)) {
                 entry.rounds.asked = round;
                 entry.rounds.askedEpoch = entry.leaderEpoch;
                 entry.session.unsentRounds.addLast(entry);
@@ -78,25 +78,10 @@ public final class BarrierRounds {
     /** Tells the leader which members of the stored ISR have not confirmed a round that began at the given time. */
     public static void reportOverdue(ServedPartition partition, PartitionLeader leader, long round, long sinceNs) {
         for (Replica member : leader.state().isr()) {
-            if (!hasConfirmed(partition, member, round) && !isTooOld(partition, member)) {
+            if (!hasConfirmed(partition, member, round)) {
                 leader.onRoundOverdue(member.broker(), sinceNs);
             }
         }
-    }
-
-    /** Returns whether the process fetches with a schema version that has no rounds. */
-    public static boolean isTooOld(ServedPartition partition, Replica member) {
-        for (int i = 0; i < partition.entries.size(); i++) {
-            FetchEntry entry = partition.entries.get(i);
-            if (isOf(entry, member) && !knowsRounds(entry.session)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private static boolean knowsRounds(FetchSession session) {
-        return session.schemaVersion >= FetchRequestDecoder.confirmedDecoderSinceVersion();
     }
 
     private static boolean isOf(FetchEntry entry, Replica member) {
@@ -113,7 +98,6 @@ public final class BarrierRounds {
 
     /** Reads the last group of a request. */
     static void onConfirmed(FetchSession session, FetchRequestDecoder request) {
-        session.schemaVersion = request.actingVersion();
         for (FetchRequestDecoder.ConfirmedDecoder confirmed : request.confirmed()) {
             FetchEntry entry =
                     session.entries.get(confirmed.topicIdHigh(), confirmed.topicIdLow(), confirmed.partition());

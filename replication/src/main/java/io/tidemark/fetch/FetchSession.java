@@ -46,9 +46,6 @@ public final class FetchSession {
     @Nullable
     RetentionRules defaults;
 
-    /** The schema version of the follower's last request. */
-    int schemaVersion;
-
     int nextSequence;
     /** Whether a request is parked. */
     boolean waiting;

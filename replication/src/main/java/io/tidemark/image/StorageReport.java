@@ -18,7 +18,6 @@ public record StorageReport(
         long retentionBytes,
         String kafkaAddress,
         Map<PartitionId, Long> sizes) {
-    public static final int SINCE_VERSION = 7;
     public static final StorageReport NONE = new StorageReport(0, Disk.UNKNOWN, 0, 0, "", Map.of());
 
     /**

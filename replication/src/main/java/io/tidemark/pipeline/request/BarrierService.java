@@ -106,13 +106,9 @@ public final class BarrierService {
         return round;
     }
 
-    /** With a member that knows no rounds, the service must rely on its lease. */
     public boolean isConfirmed(
             ServedPartition partition, PartitionLeader leader, long round, long sinceNs, long nowNs) {
-        Replica missing = BarrierRounds.unconfirmed(partition, leader, round);
-        if (missing == null
-                || (BarrierRounds.isTooOld(partition, missing)
-                        && lease.isValid().test(leader.state().leader().incarnation()))) {
+        if (BarrierRounds.unconfirmed(partition, leader, round) == null) {
             return true;
         }
         rounds.send(partition, leader, round);

@@ -47,7 +47,7 @@ public final class Table {
         }
         if (hasUnknown) {
             out.flush();
-            err.println("note: " + UNKNOWN + " is unknown: the broker is down, slow or of release 0.8 or earlier,"
+            err.println("note: " + UNKNOWN + " is unknown: the broker is down or slow,"
                     + " or the access rules do not let you describe the cluster");
         }
     }
