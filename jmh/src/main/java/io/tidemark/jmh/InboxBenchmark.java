@@ -18,7 +18,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -46,10 +45,6 @@ public class InboxBenchmark {
     private static final String GROUP = "billing";
     private static final ProducerRecord SENT =
             Topic.of("orders", ValueCodec.utf8()).record("key", "v".repeat(100));
-
-    /** False on release 0.8, whose starter adds each record by itself. */
-    private static final boolean HAS_ADD_ALL = Arrays.stream(Inbox.class.getMethods())
-            .anyMatch(method -> method.getName().equals("addAll"));
 
     @Param({"true", "false"})
     public boolean hasInbox;
@@ -111,9 +106,9 @@ public class InboxBenchmark {
         try (Connection connection = pool.getConnection();
                 PreparedStatement bill = connection.prepareStatement("INSERT INTO bills VALUES (?)")) {
             connection.setAutoCommit(false);
-            boolean[] isNew = hasInbox && HAS_ADD_ALL ? inbox.addAll(connection, GROUP, records) : null;
+            boolean[] isNew = hasInbox ? inbox.addAll(connection, GROUP, records) : null;
             for (int i = 0; i < count; i++) {
-                if (hasInbox && !(isNew != null ? isNew[i] : inbox.add(connection, GROUP, records.get(i)))) {
+                if (isNew != null && !isNew[i]) {
                     throw new IllegalStateException("the inbox has skipped a new record: " + records.get(i));
                 }
                 bill.setBytes(1, records.get(i).value());

@@ -35,12 +35,13 @@ interface LocalQueue {
 
     /** The program of the guide "A durable local queue". */
     final class OnLog implements LocalQueue {
+        private static final long DELETION_INTERVAL_NS = Duration.ofSeconds(1).toNanos();
+
         private final Log log;
         private final LogTail tail;
-        private final long deletionIntervalNs;
         private long nextDeletionNs = System.nanoTime();
 
-        OnLog(Path directory, Duration deletionInterval) {
+        OnLog(Path directory) {
             LogConfig config = LogConfig.builder()
                     .cleanupPolicy(CleanupPolicy.NONE)
                     .segmentBytes(16 << 20)
@@ -50,7 +51,6 @@ interface LocalQueue {
                     config,
                     LogStoreConfig.builder().bytesMax(1L << 30).build());
             tail = log.positions().tail("relay").flushedOnly();
-            deletionIntervalNs = deletionInterval.toNanos();
         }
 
         @Override
@@ -67,7 +67,7 @@ interface LocalQueue {
             tail.poll(record -> destination.accept(record.value()), BATCH, WAIT);
             if (System.nanoTime() - nextDeletionNs >= 0) {
                 log.positions().deleteConsumedRecords();
-                nextDeletionNs = System.nanoTime() + deletionIntervalNs;
+                nextDeletionNs = System.nanoTime() + DELETION_INTERVAL_NS;
             }
             if (tail.position() > start) {
                 log.positions().commit("relay", tail.position());

@@ -2,7 +2,6 @@ package io.tidemark.jmh;
 
 import java.io.IOException;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
@@ -36,8 +35,7 @@ public class QueueBenchmark {
     /** The queue under test. */
     @State(Scope.Thread)
     public static class Store {
-        /** {@code tidemark} deletes once a second, and {@code eager} after each batch. */
-        @Param({"tidemark", "eager", "sqlite"})
+        @Param({"tidemark", "sqlite"})
         public String system;
 
         final byte[] message = new byte[100];
@@ -48,8 +46,7 @@ public class QueueBenchmark {
         public void open() throws IOException, SQLException {
             directory = new BenchmarkDirectory();
             queue = switch (system) {
-                case "tidemark" -> new LocalQueue.OnLog(directory.path(), Duration.ofSeconds(1));
-                case "eager" -> new LocalQueue.OnLog(directory.path(), Duration.ZERO);
+                case "tidemark" -> new LocalQueue.OnLog(directory.path());
                 case "sqlite" -> new LocalQueue.OnSqlite(directory.path().resolve("queue.db"));
                 default -> throw new IllegalArgumentException("unknown system: system=" + system);
             };

@@ -342,10 +342,9 @@ final class Rows {
     }
 
     private void manyClients() {
-        section = "A thousand clients";
         Load load = new Load(Pace.FAN_OUT, 100, 1, Option.NONE);
-        add("clients-p50", "From a send to a consumer, p50", "µs", Kind.TIME, 1.0, tcpPair(load, "p50"));
-        add("clients-memory", "Heap and direct memory of each", "KiB", Kind.TIME, 1.0, tcpPair(load, "KiB"));
+        add("clients-p50", "With 1,000 clients, p50", "µs", Kind.TIME, 1.0, tcpPair(load, "p50"));
+        add("clients-memory", "Memory of each of 1,000 clients", "KiB", Kind.TIME, 1.0, tcpPair(load, "KiB"));
     }
 
     private void recoveringCluster() {
