@@ -55,6 +55,7 @@
         <include>extras/jdbc/src/main/resources/io/tidemark/jdbc/postgresql.sql</include>
         <include>jmh/*.md</include>
         <include>replication/src/main/resources/tidemark-wire.xml</include>
+        <include>testing/cases.md</include>
       </includes>
     </fileSet>
   </fileSets>

@@ -166,7 +166,7 @@ class ProtocolDocumentTest {
     // Of the kinds of cases that the page knows, each one that a test names has its row.
     @Test
     void shouldListTheCasesThatTestsName() throws IOException {
-        Set<String> rows = named(CASE_ROW, Files.readString(ROOT.resolve("docs/internals/cases.md")));
+        Set<String> rows = named(CASE_ROW, Files.readString(ROOT.resolve("testing/cases.md")));
         Set<String> kinds = rows.stream().map(row -> row.substring(0, 2)).collect(Collectors.toSet());
         assertTrue(kinds.containsAll(Set.of("ST", "RP", "PL", "CP", "CO", "CL")), kinds::toString);
         Set<String> missing = new TreeSet<>();
@@ -219,9 +219,15 @@ class ProtocolDocumentTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"internals/cases.md", "internals/testing.md", "internals/invariants.md"})
+    @ValueSource(
+            strings = {
+                "testing/cases.md",
+                "docs/internals/testing.md",
+                "docs/internals/invariants.md",
+                "docs/reference/kafka.md"
+            })
     void shouldNameTestsThatExist(String document) throws IOException {
-        String text = Files.readString(ROOT.resolve("docs").resolve(document));
+        String text = Files.readString(ROOT.resolve(document));
         assertEquals(List.of(), missingTests(text));
     }
 
