@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Replaces three broker processes of the previous release, one at a time, while clients of both versions produce and
- * consume. Every record is checked.
+ * Replaces three broker processes of the previous release, one at a time, and then rolls them back in the same way.
+ * Meanwhile clients of both versions produce and consume. Every record is checked.
  */
 @Tag("long")
 @Timeout(1800)
@@ -39,7 +39,7 @@ class RollingUpgradeTest {
 
     @ParameterizedTest
     @EnumSource
-    void shouldKeepEveryRecord(Soak.Service kind) throws Exception {
+    void shouldKeepEveryRecordInAnUpgradeAndARollback(Soak.Service kind) throws Exception {
         String jar = PreviousRelease.jar().toString();
         try (Network network = new Network();
                 Launcher previous = Launcher.measured(directory, MeasuredMain.class, C1, "-cp", jar);
@@ -58,12 +58,13 @@ class RollingUpgradeTest {
                         Server.TIMEOUT,
                         () -> client.admin().describeCluster().brokers().size() == FaultPlan.NODES,
                         () -> "");
-                upgrade(cluster, client, current, jar);
+                upgradeAndRollBack(cluster, client, previous, current, jar);
             }
         }
     }
 
-    private void upgrade(SoakCluster cluster, Client client, Launcher current, String jar) throws IOException {
+    private void upgradeAndRollBack(SoakCluster cluster, Client client, Launcher previous, Launcher current, String jar)
+            throws IOException {
         Path stop = directory.resolve("stop");
         ChildProcess oldClients = ChildProcess.start(new ChildProcess.Command(
                 "the clients of the previous release",
@@ -92,20 +93,27 @@ class RollingUpgradeTest {
             // The new version also restarts on what it has written.
             replace(cluster, 1, current, recovery);
 
+            // The previous release must also recover from the files that a crash of the new one leaves.
+            cluster.broker(2).kill();
+            cluster.restart(2);
+            recovery.await();
+            replace(cluster, 3, previous, recovery);
+            replace(cluster, 1, previous, recovery);
+
             Files.createFile(stop);
             assertEquals(List.of(), load.finish().examples());
             long checked = Long.parseLong(oldClients.awaitLine(GroupLoad.CHECKED, Server.TIMEOUT));
             assertTrue(checked > 1, oldClients::tail);
             cluster.requireNoCrash();
-            System.out.println("rolling upgrade: " + load.progress() + " recordsOfOldClients=" + checked);
+            System.out.println("rolling upgrade and rollback: " + load.progress() + " recordsOfOldClients=" + checked);
         } finally {
             oldClients.kill();
         }
     }
 
-    private static void replace(SoakCluster cluster, int id, Launcher current, Recovery recovery) {
+    private static void replace(SoakCluster cluster, int id, Launcher release, Recovery recovery) {
         cluster.broker(id).terminate();
-        cluster.start(id, current);
+        cluster.start(id, release);
         cluster.broker(id).awaitReady(Server.TIMEOUT);
         recovery.await();
     }
