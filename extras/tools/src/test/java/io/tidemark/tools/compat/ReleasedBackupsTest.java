@@ -6,10 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.BackupReport;
 import io.tidemark.log.Log;
 import io.tidemark.log.SalvageReport;
+import io.tidemark.log.checkpoint.PositionsId;
+import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(180)
 class ReleasedBackupsTest {
     private static final List<String> NAMES = List.of("log", "store");
+    private static final String POSITIONS_ID = "tidemark.positions-id";
 
     @TempDir
     Path directory;
@@ -52,6 +57,20 @@ class ReleasedBackupsTest {
             assertTrue(reports.stream().anyMatch(each -> each.copiedBytes() < each.sizeBytes()), reports::toString);
             assertEquals(expected(name), SampleBackups.describe(backup));
         }
+    }
+
+    /** A file that cannot be read would leave it to the files' times whether a copy keeps its positions. */
+    @ParameterizedTest
+    @EnumSource(from = "NINTH")
+    void shouldKnowWhichLogThePositionsBelongTo(ReleasedFiles release) throws IOException {
+        release.extract("backups", directory);
+        SystemFileSystem disk = new SystemFileSystem();
+        Path own = directory.resolve("store/mail-0");
+        Path other = directory.resolve("store/table-0");
+        Files.copy(own.resolve(POSITIONS_ID), other.resolve(POSITIONS_ID), StandardCopyOption.REPLACE_EXISTING);
+
+        assertEquals(Optional.of(false), PositionsId.isOfAnotherLog(disk, own));
+        assertEquals(Optional.of(true), PositionsId.isOfAnotherLog(disk, other));
     }
 
     private List<String> expected(String name) throws IOException {

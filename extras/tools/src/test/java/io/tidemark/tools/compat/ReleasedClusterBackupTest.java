@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupDescription;
+import io.tidemark.backup.BackupStatus;
 import io.tidemark.backup.BackupVerification;
 import io.tidemark.backup.Restore;
 import io.tidemark.broker.Broker;
@@ -29,7 +30,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The backup and the restores of {@link SampleClusterBackup} can be read and continued, as a release left them. */
+/**
+ * The backups and restores of {@link SampleClusterBackup} and {@link SampleOrigins} can be read and continued, as a
+ * release left them.
+ */
 @Timeout(180)
 class ReleasedClusterBackupTest {
     @TempDir
@@ -127,6 +131,21 @@ class ReleasedClusterBackupTest {
                             .toList(),
                     records(target.client(), partition));
         }
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @EnumSource(from = "NINTH")
+    void shouldRestoreTheLastSuccessorAndPassOverTheDamagedOne(ReleasedFiles release) throws IOException {
+        release.extract("origins", directory);
+        List<String> clusters = expected("clusters.txt");
+
+        BackupStatus current = BackupStatus.read(location(directory)).get(0);
+
+        assertEquals(clusters.get(3), current.clusterId());
+        assertEquals(clusters.get(1), current.restoredFrom());
+        assertEquals(List.of(), current.problems());
+        assertEquals(expected("records.txt"), restore(Restore.builder(location(directory))));
     }
 
     private void assertIsIntact() {

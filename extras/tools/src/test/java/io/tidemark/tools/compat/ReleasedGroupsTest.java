@@ -3,10 +3,12 @@ package io.tidemark.tools.compat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.broker.Broker;
+import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.Listener;
 import io.tidemark.coordination.Await;
+import io.tidemark.log.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,8 +24,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The groups of {@link SampleIncrementalGroup}, {@link SampleNativeGroups} and {@link SampleRetries} continue where a
- * release has left them.
+ * The groups of {@link SampleIncrementalGroup}, {@link SampleNativeGroups}, {@link SampleRetries} and
+ * {@link SampleKeys} continue where a release has left them.
  */
 @Tag("slow")
 @Timeout(180)
@@ -96,6 +98,28 @@ class ReleasedGroupsTest {
                     () -> handled.size() >= waiting.size() && listener.waiting() == 0);
 
             assertEquals(waiting, handled.stream().sorted().toList());
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "NINTH")
+    void shouldHandleOnlyTheUnfinishedRecordsOfEachKey(ReleasedFiles release) throws IOException {
+        release.extract("keys", directory);
+        TopicPartition partition = new TopicPartition(SampleKeys.ORDERS.name(), 0);
+        List<String> handled = new CopyOnWriteArrayList<>();
+        try (Broker broker = SampleBroker.start(directory);
+                Consumer consumer = broker.client().consumer();
+                Listener listener = SampleKeys.listen(broker.client()).start(message -> handled.add(message.value()))) {
+            Admin admin = broker.client().admin();
+            long end = consumer.endOffsets(List.of(partition)).get(partition);
+            Await.until(
+                    () -> "the last commit: " + listener.status(),
+                    () -> admin.listConsumerGroupOffsets(SampleKeys.GROUP)
+                                    .get(partition)
+                                    .offset()
+                            == end);
+
+            assertEquals(SampleKeys.OPEN, handled.stream().sorted().toList());
         }
     }
 
