@@ -173,7 +173,7 @@
           <type>test-jar</type>
           <scope>test</scope>
         </dependency>
-        <!-- ReleasedApiTest checks the API of these two. -->
+        <!-- ReferencePagesTest lists the API of these, and the examples of the manual use them. -->
         <dependency>
           <groupId>io.tidemark</groupId>
           <artifactId>tidemark-junit</artifactId>

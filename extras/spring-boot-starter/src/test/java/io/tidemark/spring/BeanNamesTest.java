@@ -10,8 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.tidemark.client.NewTopic;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -30,8 +28,21 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.DependsOn;
 import org.springframework.stereotype.Component;
 
-/** An application may use any bean name that release 0.4 left free, and may refer to the beans of release 0.5. */
+/** An application may use any bean name that is not reserved, and may refer to some beans by their plain names. */
 final class BeanNamesTest {
+    private static final List<String> RESERVED = List.of(
+            "tidemarkBroker",
+            "tidemarkBrokerConfig",
+            "tidemarkBrokerFirst",
+            "tidemarkBrokerMetrics",
+            "tidemarkClient",
+            "tidemarkClientMetrics",
+            "tidemarkHealthIndicator",
+            "tidemarkKafkaAddress",
+            "tidemarkMachine",
+            "tidemarkMachineMetrics",
+            "tidemarkMissingBrokerCheck",
+            "tidemarkProperties");
     private static final Map<String, Class<?>> RELEASED = Map.of(
             "tidemarkAvailability", BrokerAvailability.class,
             "tidemarkDataSourceClient", DataSourceClient.class,
@@ -95,8 +106,7 @@ final class BeanNamesTest {
 
     @Test
     @Tag("slow")
-    void shouldGiveNoNewBeanAPlainName() throws IOException {
-        List<String> released = Files.readAllLines(Path.of("../tools/src/test/resources/released/3d9007b3/spring.txt"));
+    void shouldGiveNoNewBeanAPlainName() {
         List<String> names = new ClassFileImporter()
                         .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
                         .importPackages("io.tidemark.spring")
@@ -114,7 +124,7 @@ final class BeanNamesTest {
         assertEquals(
                 List.of(),
                 names.stream()
-                        .filter(name -> !name.startsWith(BeanNames.PREFIX) && !released.contains("bean " + name))
+                        .filter(name -> !name.startsWith(BeanNames.PREFIX) && !RESERVED.contains(name))
                         .toList(),
                 "an application may have a bean of this name; start the name with BeanNames.PREFIX");
     }

@@ -32,7 +32,10 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.util.FileSystemUtils;
 
-/** A listener continues to count the attempts of a record that has killed the application of a release. */
+/**
+ * A listener continues to count the attempts of a record that has killed the application of a release. The file
+ * {@code crashes.zip} has that application's broker, with the mark of a record that has killed it three times.
+ */
 @Tag("slow")
 final class ReleasedCrashesTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);

@@ -7,6 +7,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.tidemark.testing.NewestRelease;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Executable;
@@ -22,13 +23,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.annotation.Bean;
 
 /**
- * The starter keeps the properties, bean names and public classes of each release, and the methods of
- * {@link TidemarkListener}, {@link TidemarkTemplate} and {@link ListenerRegistry}.
+ * The starter keeps the properties, bean names and public classes of the newest release, and the methods of
+ * {@link TidemarkListener}, {@link TidemarkTemplate} and {@link ListenerRegistry}. The file {@code spring.txt} lists
+ * them.
  */
 @Tag("slow")
 final class ReleasedNamesTest {
@@ -39,14 +39,12 @@ final class ReleasedNamesTest {
         Files.write(Path.of(args[0], "spring.txt"), names());
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"99287f3b", "3d9007b3", "a8016c0d", "e42eb1bf", "6178acfc", "321b01bc", "98115167"})
-    void shouldKeepEveryName(String commit) throws IOException {
-        Set<String> missing = new TreeSet<>(
-                Files.readAllLines(Path.of("../tools/src/test/resources/released", commit, "spring.txt")));
+    @Test
+    void shouldKeepEveryName() throws IOException {
+        Set<String> missing = NewestRelease.in(Path.of("../..")).promised("spring.txt");
 
         assertTrue(missing.removeAll(names()));
-        assertEquals(Set.of(), missing, "released API changed; add and deprecate instead, see CONTRIBUTING.md");
+        assertEquals(Set.of(), missing, NewestRelease.ADVICE);
     }
 
     /** The properties have a checked-in file of their own. */

@@ -14,32 +14,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Describes the public and protected members of types, and finds the changes that break callers or implementers.
- * Inherited members count as a type's own, so a member may move to a supertype.
- */
+/** Describes the public and protected members of a type, including those that it inherits. */
 final class ApiSignatures {
-    static final String OTHER_COMPONENTS = "other record components: ";
-
-    private static final String COMPONENTS = "components(";
-    private static final String INDENT = "  ";
-    private static final String SEPARATOR = " | ";
-
-    /** Maps each signature to its restrictions: protected, final, abstract. A release may only lift restrictions. */
-    private final Map<String, Set<String>> members = new TreeMap<>();
+    /** Maps each signature to those of the modifiers abstract, final and protected that it has. */
+    private final Map<String, String> members = new TreeMap<>();
 
     private ApiSignatures() {}
 
     static ApiSignatures of(Class<?> type) {
         ApiSignatures api = new ApiSignatures();
-        if (!isVisible(type)) {
-            return api;
-        }
         boolean extendable = !Modifier.isFinal(type.getModifiers()) && !type.isSealed() && !type.isEnum();
         String kind = type.isInterface() ? "interface" : "class";
         int modifiers = extendable ? type.getModifiers() : (type.getModifiers() & Modifier.PROTECTED) | Modifier.FINAL;
@@ -49,7 +35,7 @@ final class ApiSignatures {
             Type[] components = Stream.of(type.getRecordComponents())
                     .map(RecordComponent::getGenericType)
                     .toArray(Type[]::new);
-            api.add(COMPONENTS + names(components) + ")", 0);
+            api.add("components(" + names(components) + ")", 0);
         }
         for (Constructor<?> constructor : type.getDeclaredConstructors()) {
             if (isVisible(constructor.getModifiers())) {
@@ -113,11 +99,8 @@ final class ApiSignatures {
 
     private void add(String signature, int modifiers) {
         String restrictions = Modifier.toString(modifiers & (Modifier.PROTECTED | Modifier.FINAL | Modifier.ABSTRACT));
-        members.putIfAbsent(signature, words(restrictions));
-    }
-
-    private static Set<String> words(String text) {
-        return text.isEmpty() ? Set.of() : new TreeSet<>(List.of(text.split(" ", -1)));
+        members.putIfAbsent(
+                signature, Stream.of(restrictions.split(" ", -1)).sorted().collect(Collectors.joining(" ")));
     }
 
     private static String result(int modifiers, Type type) {
@@ -144,50 +127,11 @@ final class ApiSignatures {
         return Stream.of(types).map(Type::getTypeName).collect(Collectors.joining(", "));
     }
 
-    /** Lists the changes from these signatures to the current ones that would break a user's program. */
-    List<String> breaksIn(ApiSignatures current) {
-        List<String> breaks = new ArrayList<>();
-        members.forEach((signature, restrictions) -> {
-            Set<String> now = current.members.get(signature);
-            if (now == null) {
-                breaks.add("removed or changed: " + signature);
-            } else if (!restrictions.containsAll(now)) {
-                breaks.add("now " + String.join(" ", now) + ": " + signature);
-            }
-        });
-        current.members.forEach((signature, restrictions) -> {
-            if (restrictions.contains("abstract") && !members.containsKey(signature)) {
-                breaks.add("new and abstract: " + signature);
-            }
-            // A record pattern names every component. The files of releases up to 0.5 show them only as a constructor.
-            if (signature.startsWith(COMPONENTS) && !members.containsKey(signature.replace(COMPONENTS, "new("))) {
-                breaks.add(OTHER_COMPONENTS + signature);
-            }
-        });
-        return breaks;
-    }
-
     /** Formats one type's section of a signature file. */
     List<String> format(String typeName) {
         List<String> lines = new ArrayList<>(List.of(typeName));
-        members.forEach((signature, restrictions) -> lines.add(
-                INDENT + signature + (restrictions.isEmpty() ? "" : SEPARATOR + String.join(" ", restrictions))));
+        members.forEach((signature, restrictions) ->
+                lines.add("  " + signature + (restrictions.isEmpty() ? "" : " | " + restrictions)));
         return lines;
-    }
-
-    /** Parses a signature file into signatures by type name. */
-    static Map<String, ApiSignatures> parse(List<String> lines) {
-        Map<String, ApiSignatures> types = new TreeMap<>();
-        ApiSignatures api = new ApiSignatures();
-        for (String line : lines) {
-            if (line.startsWith(INDENT)) {
-                String[] parts = line.strip().split(Pattern.quote(SEPARATOR), -1);
-                api.members.put(parts[0], words(parts.length > 1 ? parts[1] : ""));
-            } else {
-                api = new ApiSignatures();
-                types.put(line, api);
-            }
-        }
-        return types;
     }
 }

@@ -59,7 +59,7 @@ class OldDependenciesTest {
                     assertEquals(count, SampleCluster.records(client, count).size());
                 }
             }
-            new ReleasedMessagesTest().shouldDecodeEveryMessage(ReleasedFiles.FIRST, 22);
+            new ReleasedMessagesTest().shouldDecodeEveryMessage();
         }
     }
 

@@ -22,7 +22,10 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Collects the names that scripts, configuration files, dashboards and peers depend on. */
+/**
+ * Collects the names that scripts, configuration files, dashboards and peers depend on, for {@code names.txt}: the
+ * commands and flags that {@code --help} shows, configuration keys, counters, metrics and wire codes.
+ */
 final class PublicNames {
     private static final Pattern OPTION = Pattern.compile("(?m)^[ *]{2,6}(?:(-\\w), )?(--[\\w\\[\\]-]+=?)");
     private static final Pattern SUBCOMMAND = Pattern.compile("(?m)^  ([a-z][a-z-]*)");

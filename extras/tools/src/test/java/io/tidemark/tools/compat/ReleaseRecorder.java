@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.Client;
 import io.tidemark.tools.system.Directories;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,8 +15,8 @@ import java.util.stream.Stream;
 /** Writes the files that the tests of this package compare against. Run it with the jars of a release. */
 final class ReleaseRecorder {
     private static final String CHILD = "--child";
-    private static final List<String> TEXT_FILES =
-            List.of("api", "names", "frames", "reconcile", "marks", "configurations");
+    private static final String EXAMPLES = "examples";
+    private static final List<String> TEXT_FILES = List.of("names", "frames", "reconcile", "marks", "configurations");
     private static final List<String> CLUSTERS = List.of("clean", "killed", "zookeeper");
     private static final List<String> FILES = Stream.of(
                     TEXT_FILES,
@@ -23,7 +24,7 @@ final class ReleaseRecorder {
                     List.of("access", "standalone", "settings", "named", "archive", "history", "backups", "features"),
                     List.of("embedded", "members", "transactions", "digests", "dead-letters", "postgres"),
                     List.of("sessions", "repair", "retention", "held", "incremental", "retries", "outbox"),
-                    List.of("cluster-backup", "native-groups", "outbox-ids"))
+                    List.of("cluster-backup", "native-groups", "outbox-ids", "keys", "origins", EXAMPLES))
             .flatMap(List::stream)
             .toList();
     private static final List<String> KILLED =
@@ -32,8 +33,8 @@ final class ReleaseRecorder {
     private ReleaseRecorder() {}
 
     /**
-     * Takes the output directory, and optionally the names of the files to record, without their extensions. Each file
-     * is recorded by a child process, so that a sample can end with a kill.
+     * Takes the output directory, which is named by the release's commit, and optionally the names of the files to
+     * record, without their extensions. A sample is written by a child process, so that it can end with a kill.
      */
     public static void main(String[] args) throws Exception {
         if (args[0].equals(CHILD)) {
@@ -43,6 +44,10 @@ final class ReleaseRecorder {
         Path output = Path.of(args[0]);
         Path scratch = Files.createTempDirectory("tidemark-release");
         for (String name : args.length > 1 ? List.of(args).subList(1, args.length) : FILES) {
+            if (name.equals(EXAMPLES)) {
+                archiveExamples(output);
+                continue;
+            }
             Path directory = Files.createDirectory(scratch.resolve(name));
             runChild(name, directory, Files.createDirectory(scratch.resolve(name + "-scratch")));
             Path text = directory.resolve(name + ".txt");
@@ -61,7 +66,6 @@ final class ReleaseRecorder {
 
     private static void write(String name, Path directory, Path scratch) throws Exception {
         switch (name) {
-            case "api" -> Files.write(directory.resolve("api.txt"), api());
             case "names" -> Files.write(directory.resolve("names.txt"), PublicNames.collect(scratch));
             case "frames" -> Files.write(directory.resolve("frames.txt"), SampleFrames.everyMessage());
             case "reconcile" ->
@@ -81,6 +85,8 @@ final class ReleaseRecorder {
             case "outbox-ids" -> SampleOutboxIds.write(directory, scratch);
             case "native-groups" -> SampleNativeGroups.write(directory);
             case "cluster-backup" -> SampleClusterBackup.write(directory, scratch);
+            case "keys" -> SampleKeys.write(directory);
+            case "origins" -> SampleOrigins.write(directory, scratch);
             case "retention" -> SampleRetention.write(directory);
             case "access" -> SampleAccess.write(directory, scratch);
             case "standalone" -> SampleStandalone.write(directory);
@@ -102,10 +108,24 @@ final class ReleaseRecorder {
         }
     }
 
-    private static List<String> api() throws IOException {
-        // Of the test jars, only the one with the coordination contract suite is API.
-        return ApiPackages.signatures(
-                location -> !location.contains("-tests.jar") || location.contains("coordination-api"));
+    /** Writes {@code examples.zip}: the user's pages, the scripts for their blocks, and the example programs. */
+    private static void archiveExamples(Path output) throws IOException, InterruptedException {
+        Process git = new ProcessBuilder(
+                        "git",
+                        "archive",
+                        "--output=" + output.resolve("examples.zip").toAbsolutePath(),
+                        output.getFileName().toString(),
+                        "README.md",
+                        "docs/tutorial.md",
+                        "docs/guide/*.md",
+                        "docs/operations/*.md",
+                        "docs/reference/*.md",
+                        "examples/src/main",
+                        "extras/tools/src/test/resources/guide-examples.txt")
+                .directory(new File("../.."))
+                .inheritIO()
+                .start();
+        assertEquals(0, git.waitFor(), "git archive");
     }
 
     private static void runChild(String name, Path directory, Path scratch) throws Exception {

@@ -35,7 +35,7 @@ class ReleasedFeaturesTest {
                 }
                 lines.addAll(SampleLogs.content(store.openShared("orders", config.build())));
             }
-            // The open ends a downgrade, so that releases up to 0.4 reject the directory again.
+            // A downgrade to 0.4 has removed the list, and the open stores it again.
             lines.addAll(SampleFeatures.storedList(directory.resolve(name)));
             assertEquals(Files.readAllLines(directory.resolve(name + ".txt")), lines, name);
         }

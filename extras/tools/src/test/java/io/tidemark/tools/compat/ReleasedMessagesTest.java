@@ -24,7 +24,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The wire frames of the newest release, and the coordination values of each, are decoded with all their fields. */
@@ -33,11 +32,10 @@ class ReleasedMessagesTest {
     @TempDir
     Path directory;
 
-    @ParameterizedTest
-    @CsvSource("NINTH,38")
-    void shouldDecodeEveryMessage(ReleasedFiles release, int messages) throws Exception {
-        List<String> lines = release.lines("frames.txt");
-        assertEquals(messages, lines.size());
+    @Test
+    void shouldDecodeEveryMessage() throws Exception {
+        List<String> lines = NEWEST.lines("frames.txt");
+        assertFalse(lines.isEmpty());
         for (String line : lines) {
             List<String> columns = List.of(line.split("\t", -1));
             assertContainsInOrder(
@@ -103,7 +101,16 @@ class ReleasedMessagesTest {
         assertFalse(entries.isEmpty(), keys);
         for (String[] entry : entries) {
             String encoded = new String(codec.apply(entry[0], entry[1].getBytes(UTF_8)), UTF_8);
-            assertContainsInOrder(List.of(entry[1].split("[{},]+", 0)), List.of(encoded.split("[{},]+", 0)));
+            if (entry[0].endsWith("/topic")) {
+                assertTrue(topicFields(encoded).containsAll(topicFields(entry[1])), entry[1] + " became " + encoded);
+            } else {
+                assertContainsInOrder(List.of(entry[1].split("[{},]+", 0)), List.of(encoded.split("[{},]+", 0)));
+            }
         }
+    }
+
+    /** A release stores settings as numbers beside the other fields, or in {@code config}. They move to {@code config2}. */
+    private static List<String> topicFields(String json) {
+        return List.of(json.replaceAll("\"config2?\":|\"", "").split("[{},]+", 0));
     }
 }

@@ -25,7 +25,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
 
-/** A credentials file, a rules file and ways of writing a principal, with everything that a release allows by them. */
+/**
+ * {@code access.zip}: A credentials file, a rules file and ways of writing a principal, with everything that a release
+ * allows by them.
+ */
 final class SampleAccess {
     private static final List<String> USERS = List.of("alice", "zo\u00eb", "role=billing", "team=billing");
     private static final List<String> TOPICS = List.of("orders", "orders2", "audit.eu", "audit.us");

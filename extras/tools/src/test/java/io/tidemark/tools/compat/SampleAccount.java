@@ -18,8 +18,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that adds up deposits, and doubles them from logic version 1 on. Its log has digests of its results,
- * an upgrade and a snapshot after that upgrade. The host's thread writes the fields.
+ * {@code digests.zip}: A state machine that adds up deposits, and doubles them from logic version 1 on. Its log has
+ * digests of its results, an upgrade and a snapshot after that upgrade. The sample also has a host's state on disk. The
+ * host's thread writes the fields.
  */
 public final class SampleAccount implements PersistentStateMachine<String, String> {
     /** The file of a host that stopped before the last two deposits. */

@@ -22,8 +22,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two standalone logs with their archives. The oldest records of {@code orders} are only in its archive, and the newest
- * only on its disk, because its writer was killed. {@code table} is compacted, and was closed.
+ * {@code archive.zip}: Two standalone logs with their archives. The oldest records of {@code orders} are only in its
+ * archive, and the newest only on its disk, because its writer was killed. {@code table} is compacted, and was closed.
  */
 final class SampleArchive {
     /** A manifest moves its entries to a page once it has 128. */

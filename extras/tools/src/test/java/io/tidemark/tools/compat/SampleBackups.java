@@ -17,8 +17,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * A standalone log and a log store, each with a backup that was made while it ran and was updated once. Both have
- * changed since.
+ * {@code backups.zip}: A standalone log and a log store, each with a backup that was made while it ran and was updated
+ * once. Both have changed since.
  */
 final class SampleBackups {
     private SampleBackups() {}

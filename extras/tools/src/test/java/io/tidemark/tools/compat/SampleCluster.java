@@ -46,7 +46,14 @@ import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 import org.jspecify.annotations.Nullable;
 
-/** Up to three brokers and their coordination service in one directory, driven through the released API only. */
+/**
+ * Up to three brokers and their coordination service in one directory, driven through the released API only.
+ *
+ * <p>{@code clean.zip} and {@code killed.zip} have the data directories and their {@code local:} journal, after a clean
+ * stop and after SIGKILL. {@code zookeeper.zip} has the data directory of a single ZooKeeper server instead of the
+ * journal, and {@code postgres.zip} a SQL dump. Each includes the expected records, topics and coordination values, and
+ * a batch to send again. Since 0.2 they also have groups and a compacted topic.
+ */
 final class SampleCluster implements AutoCloseable {
     /** A topic on broker 1 alone that holds one batch. */
     static final String SINGLE = "single";

@@ -34,8 +34,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 
 /**
- * A broker, its backup with three restore points, and a second broker with one finished and one interrupted restore.
- * The file {@code point-N.txt} has the time of a point, and then what the first broker had at that time.
+ * {@code cluster-backup.zip}: A broker, its backup with three restore points, and a second broker with one finished and
+ * one interrupted restore. The file {@code point-N.txt} has the time of a point, and then what the first broker had at
+ * that time. Since 0.9 each point has an addition, with the last batch of each copy.
  */
 final class SampleClusterBackup {
     static final int POINTS = 3;

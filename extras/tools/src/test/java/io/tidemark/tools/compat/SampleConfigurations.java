@@ -17,9 +17,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Configuration files, and the values that a release reads from them. A sample is a paragraph: a line with its kind,
- * the properties, and once it is recorded, a comment for each value that is not the default. Uses reflection, because
- * it runs with every release.
+ * The broker and client files in {@code configurations.txt}, and the values that a release reads from them. A sample is
+ * a paragraph: a line with its kind, the properties, and once it is recorded, a comment for each value that is not the
+ * default.
  */
 final class SampleConfigurations {
     static final String VALUE = "#=> ";
@@ -47,12 +47,8 @@ final class SampleConfigurations {
 
     /** Returns the samples that the release on the class path accepts, with their values. */
     static String record() throws IOException, ReflectiveOperationException {
-        List<String> samples = new ArrayList<>(split(Files.readString(ReleasedFiles.sample("configurations.txt"))));
-        for (ReleasedFiles release : ReleasedFiles.values()) {
-            samples.add("[broker]\n" + String.join("\n", release.lines("broker.properties")));
-        }
         List<String> recorded = new ArrayList<>();
-        for (String sample : samples) {
+        for (String sample : split(Files.readString(ReleasedFiles.sample("configurations.txt")))) {
             try {
                 Set<String> values = values(sample);
                 Set<String> defaults = values(kind(sample).replace("kafka-", "") + "\n");
@@ -65,8 +61,8 @@ final class SampleConfigurations {
                 if (!values.isEmpty()) {
                     recorded.add(sample + "\n" + String.join("\n", values));
                 }
-            } catch (InvocationTargetException | NoSuchMethodException | ClassNotFoundException notInThisRelease) {
-                System.out.println("left out: " + kind(sample) + " " + notInThisRelease.getCause());
+            } catch (InvocationTargetException rejected) {
+                System.out.println("left out: " + kind(sample) + " " + rejected.getCause());
             }
         }
         return String.join("\n\n", recorded) + "\n";

@@ -27,7 +27,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A broker on which a listener has handled some orders, and has stored the others as dead letters. */
+/**
+ * {@code dead-letters.zip}: A broker on which a listener has handled some orders, and has stored the others as dead
+ * letters. The sample includes the output of {@code dead-letters list}.
+ */
 final class SampleDeadLetters {
     static final Topic<String> ORDERS = Topic.of("orders", ValueCodec.utf8());
     static final String DEAD = "orders.dead";

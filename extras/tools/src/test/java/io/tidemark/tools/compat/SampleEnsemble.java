@@ -14,7 +14,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Three brokers that each run a member of an embedded ZooKeeper. The URI has every option, and new ports each time. */
+/**
+ * {@code embedded.zip}: Three brokers that each run a member of an embedded ZooKeeper. The URI has every option, and
+ * new ports each time. The brokers have the topics of a {@link SampleMachine}, with two snapshots and request ids.
+ */
 final class SampleEnsemble implements AutoCloseable {
     private final List<Broker> brokers = new CopyOnWriteArrayList<>();
 

@@ -15,7 +15,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Data directories that list no feature, one or both. {@code downgraded} has both, and has passed a downgrade. */
+/**
+ * {@code features.zip}: Data directories that list no feature, one or both. {@code downgraded} has both, and has passed
+ * a downgrade.
+ */
 final class SampleFeatures {
     /** The lowest producer id of Tidemark's own transactions. */
     private static final long PRODUCER_ID = 1L << 62;

@@ -20,9 +20,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.SystemNanoClock;
 
 /**
- * Two logs whose archives still have what they have dropped: {@code orders} by deletions, and {@code table} by
- * compaction. The writer's wall clock is in the past, and advances only between the steps. The file {@code NAME-N.txt}
- * describes a log at {@link #timeAfter} step N.
+ * {@code history.zip}: Two logs whose archives still have what they have dropped: {@code orders} by deletions, and
+ * {@code table} by compaction. The writer's wall clock is in the past, and advances only between the steps. The file
+ * {@code NAME-N.txt} describes a log at {@link #timeAfter} step N.
  */
 final class SampleHistory {
     static final Duration GRACE_PERIOD = Duration.ofDays(70_004);

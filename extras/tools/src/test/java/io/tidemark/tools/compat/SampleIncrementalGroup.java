@@ -23,8 +23,9 @@ import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * A broker with an incremental group of three members, which own a partition each. Two use Kafka's consumer protocol:
- * a static one that has stopped, and a running one with a pattern. The third is a running native consumer.
+ * {@code incremental.zip}: A broker with an incremental group of three members, which own a partition each. Two use
+ * Kafka's consumer protocol: a static one that has stopped, and a running one with a pattern. The third is a running
+ * native consumer. The broker is killed.
  */
 final class SampleIncrementalGroup {
     private static final String TOPIC = "orders";

@@ -26,8 +26,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Three members of an embedded ZooKeeper, without brokers. Member 1 was continued as a new ensemble, and then members 4
- * and 9 were added. So the ensemble's id and its server ids follow from neither the URI nor ZooKeeper's data.
+ * {@code members.zip}: Three members of an embedded ZooKeeper, without brokers. Member 1 was continued as a new
+ * ensemble, and then members 4 and 9 were added. So the ensemble's id and its server ids follow from neither the URI
+ * nor ZooKeeper's data.
  */
 final class SampleMembers implements AutoCloseable {
     static final List<Integer> IDS = List.of(1, 4, 9);

@@ -15,7 +15,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Two log stores whose named logs each have their own settings and positions. One was open at a kill. */
+/**
+ * {@code named.zip}: Two log stores whose named logs each have their own settings and positions. One was open at a
+ * kill. Since 0.5 the logs have full bounds files, and since 0.8 a store has a reserve of 512 KiB.
+ */
 final class SampleNamedLogs {
     /** The positions of {@code log} are in the data directory, and those of any other log in its own. */
     static final List<String> NAMES = List.of("log", "mail.eu-1", "table");

@@ -21,8 +21,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * A broker with running groups of static native members, whose subscriptions have each mark. A group with one member
- * has had only its first rebalance, so its record is classic, and only the mark makes it incremental.
+ * {@code native-groups.zip}: A broker with running groups of static native members, whose subscriptions have each mark.
+ * A group with one member has had only its first rebalance, so its record is classic, and only the mark makes it
+ * incremental.
  */
 final class SampleNativeGroups {
     /**

@@ -28,8 +28,9 @@ import java.util.List;
 import javax.sql.DataSource;
 
 /**
- * A broker and a database with an outbox and an inbox. The outbox has rows that wait, and rows that its relay has
- * published but not deleted. The inbox has billed some records of the outbox, and one that was sent directly.
+ * {@code outbox.zip}: A broker and a database with an outbox and an inbox. The outbox has rows that wait, and rows that
+ * its relay has published but not deleted. The inbox has billed some records of the outbox, and one that was sent
+ * directly.
  */
 final class SampleOutbox {
     static final String NAME = "shop";

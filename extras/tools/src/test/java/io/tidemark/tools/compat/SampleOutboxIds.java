@@ -23,9 +23,10 @@ import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 
 /**
- * Two clusters of one broker each, and their database, which names the first. The outbox has pending rows with each
- * kind of tag. One of them has returned as if by a restore, after the inbox had billed its record. The file {@code
- * ids.txt} has the value and the stored header {@code tidemark.id} of each row.
+ * {@code outbox-ids.zip}: Two clusters of one broker each, and their database, which names the first. The outbox has
+ * pending rows with each kind of tag. One of them has returned as if by a restore, after the inbox had billed its
+ * record. The file {@code ids.txt} has the value and the stored header {@code tidemark.id} of each row. For a record
+ * with an id, the inbox of 0.8 has two rows, and that of later releases one.
  */
 final class SampleOutboxIds {
     static final String FIRST = "first";

@@ -14,8 +14,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Three brokers in the middle of a repair of their restored coordination store. Brokers 1 and 2 have fenced it and
- * stored their inventories, and broker 3 has not started since the restore.
+ * {@code repair.zip}: Three brokers in the middle of a repair of their restored coordination store. Brokers 1 and 2
+ * have fenced it and stored their inventories, and broker 3 has not started since the restore.
+ *
+ * <p>{@code held.zip}: Three brokers after a repair, with a partition that waits for the absent one.
  */
 final class SampleRepair {
     /** This topic is younger than the backup, so only the brokers know it. */

@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Two brokers with unequal limits, and a partition with old and young records. Broker 1 has evicted the first
- * records, and broker 2 has all. Broker 1 stops last, so it is the first leader after a restart.
+ * {@code retention.zip}: Two brokers with unequal limits, and a partition with old and young records. Broker 1 has
+ * evicted the first records, and broker 2 has all. Broker 1 stops last, so it is the first leader after a restart. In
+ * 0.6 a partition state has {@code largest}, and since 0.7 the brokers' default retentions differ.
  */
 final class SampleRetention {
     static final String TOPIC = "events";

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A broker on which two records wait for a listener's first delay, and two for its second. */
+/** {@code retries.zip}: A broker on which two records wait for a listener's first delay, and two for its second. */
 final class SampleRetries {
     static final Duration SHORT = Duration.ofMillis(1);
 

@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
 
-/** A broker on PostgreSQL, copied while it runs. The dump has its session, with the token and the ephemeral keys. */
+/**
+ * {@code sessions.zip}: A broker on PostgreSQL, copied while it runs. The dump has its session, with the token and the
+ * ephemeral keys.
+ */
 final class SampleSessions {
     static final String TOPIC = "orders";
 

@@ -12,7 +12,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Standalone logs whose stored settings all differ from the defaults. One was closed, and one was open at a kill. */
+/**
+ * {@code settings.zip}: Standalone logs whose stored settings all differ from the defaults. One was closed, and one was
+ * open at a kill.
+ */
 final class SampleSettings {
     static final List<String> LOGS = List.of("closed", "killed");
 

@@ -23,7 +23,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Files that need no cluster: a log with reader positions, a compacted log and a credentials file. */
+/**
+ * {@code standalone.zip}: Files that need no cluster: a log with reader positions, a compacted log and a credentials
+ * file.
+ */
 final class SampleStandalone {
     private SampleStandalone() {}
 

@@ -25,8 +25,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Two brokers with committed, aborted and open transactions, one after a clean stop and one after a kill. The key of
- * each record says how its transaction ended, so a test knows which records a committed reader must get.
+ * {@code transactions.zip}: Two brokers with committed, aborted and open transactions, one after a clean stop and one
+ * after a kill. The key of each record says how its transaction ended, so a test knows which records a committed reader
+ * must get. The transactions also commit offsets of a group.
  */
 final class SampleTransactions {
     static final String TOPIC = "invoices";

@@ -9,7 +9,7 @@ import java.util.Map;
 /**
  * A Java block of the manual.
  *
- * @param page the page's path below {@code docs}
+ * @param page the page's path below {@code docs}, or {@code README.md}
  * @param line the line of the opening fence
  * @param section the anchor of the block's heading, followed by its number if it is not the first block there
  */

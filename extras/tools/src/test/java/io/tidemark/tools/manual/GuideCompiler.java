@@ -1,6 +1,6 @@
 package io.tidemark.tools.manual;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import java.io.IOException;
@@ -8,8 +8,11 @@ import java.io.StringWriter;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -24,6 +27,7 @@ import javax.tools.ToolProvider;
 final class GuideCompiler {
     private static final Pattern TYPES = Pattern.compile("(?:import|public class|class|record|interface|enum) ");
     private static final Pattern CLASS_NAME = Pattern.compile("(?m)^(?:public )?class (\\w+)");
+    private static final Pattern TYPE_NAME = Pattern.compile("(?m)^(?:\\w+ )*(?:class|record|interface|enum) (\\w+)");
     private static final Pattern ASSIGNED = Pattern.compile("(\\w+) = ");
     private static final Pattern TOP_LEVEL_VARIABLE = Pattern.compile("(?m)^[\\w.]+ (\\w+) = ");
 
@@ -62,30 +66,67 @@ final class GuideCompiler {
     private static final String CLIENT = "import io.tidemark.client.*; import io.tidemark.log.TopicPartition; "
             + "import io.tidemark.log.Compression; ";
 
-    private final Map<String, GuideScript> scripts;
-    private final GuideScript common;
-    private final List<JavaFileObject> sources = new ArrayList<>();
+    private final GuidePages pages;
+    private final Map<GuideBlock, List<String>> sources = new LinkedHashMap<>();
 
-    GuideCompiler(Map<String, GuideScript> scripts, GuideScript common) {
-        this.scripts = scripts;
-        this.common = common;
+    /** The block that declares each top-level type. All blocks share one package, so others can use it. */
+    private final Map<String, GuideBlock> types = new HashMap<>();
+
+    GuideCompiler(GuidePages pages) {
+        this.pages = pages;
+        for (GuideBlock block : pages.blocks()) {
+            sources.put(block, generate(block, pages.script(block)));
+            if (TYPES.matcher(block.code()).lookingAt()) {
+                TYPE_NAME.matcher(block.code()).results().forEach(name -> types.put(name.group(1), block));
+            }
+        }
     }
 
-    /** Fails on any message of the compiler, so an example must not use a deprecated method either. */
-    void compile(List<GuideBlock> blocks, Path classes) throws IOException {
-        blocks.forEach(block -> add(block, scripts.getOrDefault(block.key(), GuideScript.NONE)));
+    /** Compiles the blocks, and those whose types they use. */
+    void compile(List<GuideBlock> blocks, Path classes, List<String> lint) throws IOException {
+        List<JavaFileObject> units = withTypes(blocks).stream()
+                .flatMap(block -> sources.get(block).stream().map(text -> source(block, text)))
+                .toList();
         var compiler = ToolProvider.getSystemJavaCompiler();
         var messages = new StringWriter();
-        String classPath = System.getProperty("java.class.path");
-        var options = List.of("-proc:none", "-Xlint:deprecation", "-cp", classPath, "-d", classes.toString());
+        var options = new ArrayList<>(lint);
+        options.addAll(List.of("-proc:none", "-cp", System.getProperty("java.class.path"), "-d", classes.toString()));
         try (var files = compiler.getStandardFileManager(null, null, null)) {
-            compiler.getTask(messages, files, null, options, null, sources).call();
+            assertTrue(
+                    compiler.getTask(messages, files, null, options, null, units)
+                            .call(),
+                    messages::toString);
         }
-        assertEquals("", messages.toString());
     }
 
-    private void add(GuideBlock block, GuideScript script) {
-        String code = common.rewrite(script.rewrite(block.code())).replace("SELF", block.className() + ".self");
+    /** Returns all the code that a block runs, without what depends on its place, its comments or its layout. */
+    Set<String> program(GuideBlock block) {
+        return withTypes(List.of(block)).stream()
+                .map(each -> pages.script(each).isRunElsewhere() + " "
+                        + code(each).replace(each.className(), "Example").replaceAll("\\s+", " "))
+                .collect(Collectors.toSet());
+    }
+
+    private List<GuideBlock> withTypes(List<GuideBlock> blocks) {
+        List<GuideBlock> all = new ArrayList<>(blocks);
+        for (int i = 0; i < all.size(); i++) {
+            for (String word : code(all.get(i)).split("\\W+", -1)) {
+                GuideBlock declaration = types.get(word);
+                if (declaration != null && !all.contains(declaration)) {
+                    all.add(declaration);
+                }
+            }
+        }
+        return all;
+    }
+
+    private String code(GuideBlock block) {
+        return withoutComments(String.join("\n", sources.get(block)));
+    }
+
+    private List<String> generate(GuideBlock block, GuideScript script) {
+        List<String> texts = new ArrayList<>();
+        String code = pages.common().rewrite(script.rewrite(block.code())).replace("SELF", block.className() + ".self");
         Matcher outside = OUTSIDE.matcher(withoutComments(code));
         if (!script.isRunElsewhere() && outside.find()) {
             fail(block + " would use " + outside.group() + "; replace it in guide-examples.txt");
@@ -94,18 +135,17 @@ final class GuideCompiler {
         String lines = "\n".repeat(block.line());
         String body;
         if (TYPES.matcher(code).lookingAt()) {
-            sources.add(source(block, (code.startsWith("import ") ? "" : imports) + lines + code));
+            texts.add((code.startsWith("import ") ? "" : imports) + lines + code);
             body = lines + (script.lines().isEmpty() ? start(block) : script.before() + script.after());
         } else {
             String check = script.lines().isEmpty() && uses(code, "process") ? "awaitProcessed();" : script.after();
             body = script.before() + lines + code + "\n" + closeLater(code) + check;
         }
         String name = block.className();
-        sources.add(source(
-                block,
-                imports + "public class " + name + " extends " + GuideContext.class.getName() + " { static " + name
-                        + " self; public " + name + "(Path root) throws Exception { super(root); self = this; } "
-                        + fields(withoutComments(body)) + "public void run() throws Exception { " + body + "}}"));
+        texts.add(imports + "public class " + name + " extends " + GuideContext.class.getName() + " { static " + name
+                + " self; public " + name + "(Path root) throws Exception { super(root); self = this; } "
+                + fields(withoutComments(body)) + "public void run() throws Exception { " + body + "}}");
+        return texts;
     }
 
     /** Returns the statement that runs a block which declares a class and has no script. */
@@ -123,7 +163,7 @@ final class GuideCompiler {
     /** Declares the common variables that the code uses without declaring them, and those that they need. */
     private String fields(String code) {
         String declarations = "";
-        List<String> all = common.code();
+        List<String> all = pages.common().code();
         for (int i = all.size() - 1; i >= 0; i--) {
             String name = ASSIGNED.matcher(all.get(i))
                     .results()
