@@ -109,8 +109,12 @@ class ReleasedMessagesTest {
         }
     }
 
-    /** A release stores settings as numbers beside the other fields, or in {@code config}. They move to {@code config2}. */
+    /**
+     * Returns the fields and settings, wherever the release has stored those. The numbers for retention count only
+     * without {@code config}, beside which they were a copy for release 0.1.
+     */
     private static List<String> topicFields(String json) {
-        return List.of(json.replaceAll("\"config2?\":|\"", "").split("[{},]+", 0));
+        String counted = json.contains("\"config") ? json.replaceAll("\"retention\\.\\w+\":-?\\d+", "") : json;
+        return List.of(counted.replaceAll("\"config2?\":|\"", "").split("[{},]+", 0));
     }
 }
