@@ -124,11 +124,6 @@ public final class LogProducers {
         };
     }
 
-    /** {@return whether the log's data directory has {@link LogFeature#TRANSACTIONS}} For any thread. */
-    public boolean areTransactionsUsed() {
-        return context.callbacks().features().contains(LogFeature.TRANSACTIONS);
-    }
-
     /** Release 0.4 stored transactions without listing the feature. */
     private void recordTransactions() {
         try {

@@ -65,15 +65,6 @@ public final class PartitionMap<V> {
         size = 0;
     }
 
-    /** Returns one of the values, or null if the map is empty. */
-    public @Nullable V any() {
-        int slot = 0;
-        while (size > 0 && values[slot] == null) {
-            slot++;
-        }
-        return valueAt(slot);
-    }
-
     /** Visits the values in a deterministic order. The consumer must not modify the map. */
     public void forEach(Consumer<? super V> consumer) {
         for (int slot = 0; slot < values.length; slot++) {

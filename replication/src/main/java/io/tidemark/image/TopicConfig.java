@@ -10,7 +10,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,8 +62,9 @@ public final class TopicConfig {
             List.of(CLEANUP_POLICY),
             List.of(DELETE_RETENTION_MS),
             List.of(MIN_COMPACTION_LAG_MS, MAX_COMPACTION_LAG_MS));
-    /** The settings that brokers of version 1 know. */
-    public static final List<String> VERSION_1_NAMES = List.of(
+
+    /** The settings for which a broker can have a default. */
+    public static final List<String> NAMES_WITH_DEFAULT = List.of(
             RETENTION_BYTES,
             RETENTION_MS,
             UNCLEAN_ELECTION,
@@ -74,25 +74,13 @@ public final class TopicConfig {
             MIN_COMPACTION_LAG_MS,
             MAX_COMPACTION_LAG_MS,
             SEGMENT_BYTES,
-            SEGMENT_MS);
-
-    /** The settings for which a broker can have a default. */
-    public static final List<String> NAMES_WITH_DEFAULT =
-            Stream.concat(VERSION_1_NAMES.stream(), Stream.of(RECOVERY_QUORUM)).toList();
+            SEGMENT_MS,
+            RECOVERY_QUORUM);
 
     public static final List<String> NAMES =
             TopicKey.ALL.stream().map(TopicKey::name).toList();
     public static final TopicConfig DEFAULT = new TopicConfig(Map.of());
 
-    private static final List<String> VERSION_0_NAMES = List.of(RETENTION_BYTES, RETENTION_MS, UNCLEAN_ELECTION);
-    /** The settings that only brokers of version 2 enforce. */
-    private static final List<String> VERSION_2_NAMES = List.of(
-            FLUSH_MS,
-            MAX_MESSAGE_BYTES,
-            TIMESTAMP_TYPE,
-            TIMESTAMP_BEFORE_MAX_MS,
-            TIMESTAMP_AFTER_MAX_MS,
-            TIMESTAMP_DIFFERENCE_MAX_MS);
     /** 100 years. */
     private static final long DURATION_MS_MAX = 3_155_760_000_000L;
 
@@ -136,7 +124,7 @@ public final class TopicConfig {
                 Set.copyOf(inheritedNames.stream().filter(valid::containsKey).toList());
     }
 
-    /** Maps Kafka's range of a value to that which brokers of every version accept. */
+    /** Maps Kafka's range of a value to that which a log accepts. */
     private static String inEffect(String name, String text) {
         return switch (name) {
             case RETENTION_MS, SEGMENT_MS, MAX_COMPACTION_LAG_MS -> limit(text, DURATION_MS_MAX);
@@ -277,29 +265,20 @@ public final class TopicConfig {
     }
 
     /**
-     * Returns the oldest schema version whose brokers enforce all of these overrides. The recovery quorum does not
-     * count, because an older controller only waits for more replicas than it has to.
+     * Returns 0 to 3 for the first of the releases 0.1 to 0.4 that could copy all of this configuration. An earlier one
+     * left out what it did not know, and such a copy may still be saved beside a log.
      */
-    public int sinceVersion() {
-        if (keepsAllRecords() || !Collections.disjoint(VERSION_2_NAMES, overrides.keySet())) {
-            return 2;
-        }
-        return VERSION_0_NAMES.containsAll(forVersion1().keySet()) ? 0 : 1;
-    }
-
-    /** Returns the oldest schema version whose brokers keep all of this configuration when they copy it. */
-    public int formatVersion() {
+    int formatVersion() {
         if (asSet.containsKey(RECOVERY_QUORUM)) {
             return 3;
         }
-        return inherited.isEmpty() && asSet.equals(forVersion1()) ? sinceVersion() : 2;
-    }
-
-    /** Returns the overrides whose names brokers of version 1 know. */
-    public Map<String, String> forVersion1() {
-        Map<String, String> known = new TreeMap<>(overrides);
-        known.keySet().retainAll(VERSION_1_NAMES);
-        return known;
+        if (keepsAllRecords()
+                || !inherited.isEmpty()
+                || !asSet.equals(overrides)
+                || !NAMES_WITH_DEFAULT.containsAll(asSet.keySet())) {
+            return 2;
+        }
+        return List.of(RETENTION_BYTES, RETENTION_MS, UNCLEAN_ELECTION).containsAll(asSet.keySet()) ? 0 : 1;
     }
 
     @Override

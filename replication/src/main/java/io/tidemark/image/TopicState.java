@@ -124,7 +124,10 @@ public record TopicState(
         return state.assignment().size() < GrowthScope.REPLICAS && grows(partition);
     }
 
-    /** A controller of an older release publishes a revision without the fields that it does not know. */
+    /**
+     * Within a revision, the more complete copy is the newer one. Release 0.2 saved {@code cleanup.policy=none} beside
+     * its logs as two limits of -1. If that copy stayed, a rebuild of the metadata would restore the wrong policy.
+     */
     public boolean isNewerThan(TopicState other) {
         if (revision != other.revision) {
             return revision > other.revision;

@@ -63,10 +63,7 @@ public sealed interface GroupRequest
             int rebalanceTimeoutMs,
             String protocolType,
             List<Entry> protocols)
-            implements GroupRequest {
-        /** From this version on, a coordinator also assigns for a group that has only classic members. */
-        public static final int INCREMENTAL_SINCE_VERSION = 6;
-    }
+            implements GroupRequest {}
 
     /** Waits for {@link GroupReply#assignment()}. Only the leader sends assignments. */
     record Sync(String group, Membership member, List<Entry> assignments) implements GroupRequest {}
@@ -80,8 +77,6 @@ public sealed interface GroupRequest
      */
     @SuppressWarnings("ArrayRecordComponent")
     record Reconcile(Join join, int epoch, byte @Nullable [] owned) implements GroupRequest {
-        public static final int SINCE_VERSION = 5;
-
         // Special epochs. A static member leaves with AWAY if it will return.
         public static final int JOIN = 0;
         public static final int LEAVE = -1;

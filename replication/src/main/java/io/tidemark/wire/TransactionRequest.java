@@ -6,7 +6,6 @@ import org.jetbrains.annotations.ApiStatus;
 /** A request to the coordinator of a transactional id, which leads that id's partition of the groups topic. */
 @ApiStatus.Internal
 public sealed interface TransactionRequest extends GroupRequest {
-    int SINCE_VERSION = 3;
     int ID_LENGTH_MAX = 1024;
     int TIMEOUT_MAX_MS = 86_400_000;
 
@@ -76,12 +75,9 @@ public sealed interface TransactionRequest extends GroupRequest {
      * Lists the ids in one partition of the groups topic.
      *
      * @param onlyOpen lists only the open transactions, in one reply
-     * @param page {@link #FIRST_PAGE}, {@link GroupReply#nextPage} of the previous reply, or {@link #NO_PAGE}
+     * @param page {@link #FIRST_PAGE}, or {@link GroupReply#nextPage} of the previous reply
      */
     record ListTransactions(int groupsPartition, boolean onlyOpen, long page) implements TransactionRequest {
         public static final long FIRST_PAGE = 0;
-
-        /** Asks for all ids in one reply, as release 0.4 does. Fails if there are too many. */
-        public static final long NO_PAGE = -1;
     }
 }

@@ -340,7 +340,7 @@ class RequestAuthorizationTest {
                 new TransactionRequest.Abort("t"),
                 new TransactionRequest.Resolve(TransactionRef.NONE, List.of(), false),
                 new TransactionRequest.DescribeTransaction("t"),
-                new TransactionRequest.ListTransactions(0, false, TransactionRequest.ListTransactions.NO_PAGE));
+                new TransactionRequest.ListTransactions(0, false, TransactionRequest.ListTransactions.FIRST_PAGE));
         assertEquals(
                 GroupRequest.class.getPermittedSubclasses().length
                         - 1
