@@ -10,7 +10,6 @@ import io.tidemark.client.internal.admin.ClusterHealth;
 import io.tidemark.client.internal.admin.ClusterHealth.Severity;
 import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.client.internal.admin.DescribeBrokerCall.Reply;
-import io.tidemark.metadata.Release;
 import io.tidemark.tools.cli.ClientCommand;
 import java.time.Duration;
 import java.util.List;
@@ -65,8 +64,7 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
             Map<Integer, Reply> replies = askBrokers((ClientAdmin) admin, report);
             EnsembleReport ensemble = EnsembleReport.of(each(replies, Reply::ensemble));
             ClusterHealth health = ClusterHealth.of(report, each(replies, Reply::counters), ensemble.members());
-            ReleaseReport releases = new ReleaseReport(
-                    report.brokers(), each(replies, reply -> reply.release().orElse(Release.EARLIER)));
+            ReleaseReport releases = new ReleaseReport(report.brokers(), each(replies, reply -> reply.release()));
             Map<Integer, DrainState> drained = drained(admin, report, health);
             List<BrokerUsage> storage = isLong ? result(usage) : null;
             if (json) {

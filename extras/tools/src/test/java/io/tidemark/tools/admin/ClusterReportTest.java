@@ -11,7 +11,6 @@ import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.admin.ClusterHealth;
 import io.tidemark.client.internal.admin.ClusterReport;
-import io.tidemark.metadata.Release;
 import io.tidemark.wire.ReplicaNotice;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -63,7 +62,7 @@ class ClusterReportTest {
 
         assertEquals("cluster=c controller=2 controllerEpoch=7 topics=1 partitions=6", lines.get(0));
         assertTrue(lines.get(2).matches(" +1  h1:1001 +left +11  running +3 +6 +50%  0.6.0"), lines.get(2));
-        assertTrue(lines.get(3).matches(" +2  h2:1002 +- +21  leaving +0 +0 +0%  0.5 or earlier"), lines.get(3));
+        assertTrue(lines.get(3).matches(" +2  h2:1002 +- +21  leaving +0 +0 +0%  0.10.0"), lines.get(3));
         assertEquals("offline=3 belowMinIsr=1 underReplicated=2 reassigning=1", lines.get(4));
         assertTrue(lines.get(6).matches("offline +t +1 +none +1 +1,2 +- +- *"), lines.get(6));
         assertTrue(lines.get(12).matches("reassigning +t +5 +1 +1,2 +1,2 +3 +2 *"), lines.get(12));
@@ -90,11 +89,11 @@ class ClusterReportTest {
     @Test
     void shouldListTheBrokersOfEachReleaseAndThoseThatAreDown() {
         assertEquals(
-                List.of("release 0.5 or earlier: brokers=2", "release 0.6.0: brokers=1", "release unknown: brokers=3"),
+                List.of("release 0.10.0: brokers=2", "release 0.6.0: brokers=1", "release unknown: brokers=3"),
                 printed(releases()::lines).lines().toList());
         ClusterHealth health = ClusterHealth.of(report(), Map.of(), List.of());
         String json = printed(out -> ClusterPrinter.json(out, report(), health, releases(), Map.of(), null));
-        assertTrue(json.contains("\"releases\":{\"0.5 or earlier\":[2],\"0.6.0\":[1],\"unknown\":[3]}"), json);
+        assertTrue(json.contains("\"releases\":{\"0.10.0\":[2],\"0.6.0\":[1],\"unknown\":[3]}"), json);
     }
 
     @Test
@@ -193,7 +192,7 @@ class ClusterReportTest {
     }
 
     private static ReleaseReport releases() {
-        return new ReleaseReport(report().brokers(), Map.of(1, "0.6.0", 2, Release.EARLIER));
+        return new ReleaseReport(report().brokers(), Map.of(1, "0.6.0", 2, "0.10.0"));
     }
 
     private static String printed(Consumer<PrintStream> printer) {

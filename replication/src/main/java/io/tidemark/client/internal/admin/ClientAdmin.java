@@ -484,7 +484,7 @@ public final class ClientAdmin implements Admin {
 
     @Override
     public Optional<String> brokerRelease(int brokerId) {
-        return describeBroker(brokerId).release();
+        return Optional.of(describeBroker(brokerId).release());
     }
 
     @Override

@@ -19,14 +19,13 @@ import io.tidemark.wire.sbe.DescribeBrokerReplyDecoder;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Asks one broker for its counters, its release and its view of the embedded ensemble. */
 public final class DescribeBrokerCall extends Call<DescribeBrokerCall.Reply> {
     /** The content of a reply. The counters include those that carry the broker's problems. */
-    public record Reply(Map<String, Long> counters, Optional<String> release, List<EnsembleMember> ensemble) {}
+    public record Reply(Map<String, Long> counters, String release, List<EnsembleMember> ensemble) {}
 
     private final int broker;
     private final Metadata metadata;
@@ -80,12 +79,12 @@ public final class DescribeBrokerCall extends Call<DescribeBrokerCall.Reply> {
                     "a different broker replied at this address: broker=" + reply.brokerId());
         } else {
             final Map<String, Long> counters = new TreeMap<>();
-            Optional<String> release = Optional.empty();
+            String release = Release.UNKNOWN;
             for (DescribeBrokerReplyDecoder.CountersDecoder counter : reply.counters()) {
                 final long value = counter.value();
                 final String name = counter.name();
                 if (name.startsWith(Release.COUNTER_PREFIX)) {
-                    release = Optional.of(Release.shown(name.substring(Release.COUNTER_PREFIX.length())));
+                    release = Release.shown(name.substring(Release.COUNTER_PREFIX.length()));
                 } else {
                     counters.put(name, value);
                 }
