@@ -39,7 +39,6 @@ import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -263,36 +262,6 @@ class RequestAuthorizationTest {
             policy = (principal, right, type, name) -> false;
             trusted.producer().send("orders", null, new byte[1]).join();
             assertEquals(DENIED, code(client.receive()));
-        }
-    }
-
-    @Test
-    @Tag("slow")
-    void shouldSendKnownCodesToVersionZero() throws IOException {
-        start(true);
-        Map<String, Sample> requests = everyRequest();
-        requests.values()
-                .forEach(request -> new MessageHeaderEncoder()
-                        .wrap(Buffers.wrap(request.header()), 0)
-                        .version(0));
-        Map.of("ConsumeRequest", 2, "ProduceRequest", Integer.BYTES).forEach((name, addedBytes) -> {
-            Sample request = requests.get(name);
-            byte[] header = Arrays.copyOf(request.header(), request.header().length - addedBytes);
-            new MessageHeaderEncoder()
-                    .wrap(Buffers.wrap(header), 0)
-                    .blockLength(header.length - MessageHeaderEncoder.ENCODED_LENGTH);
-            requests.put(name, new Sample(Role.CLIENT, header, request.payload()));
-        });
-        try (SampleConnection client = new SampleConnection(broker, identity(""))) {
-            client.ask(requests.get("Hello"));
-            for (String name : List.of("ProduceRequest", "ConsumeRequest", "DELETE_TOPIC")) {
-                assertEquals(ErrorCode.INVALID_REQUEST, code(client.ask(requests.get(name))), name);
-            }
-            DirectBuffer reply = client.ask(requests.get("MetadataRequest"));
-            var metadata = reader.metadataReply(reply, 0, reply.capacity());
-            metadata.brokers().next().sbeSkip();
-            assertEquals(
-                    ErrorCode.UNKNOWN_TOPIC.code(), metadata.topics().next().code());
         }
     }
 

@@ -24,9 +24,12 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.Topic;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.ValueCodec;
+import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.security.Right;
+import io.tidemark.security.SecurityConfig;
 import io.tidemark.tools.system.Terminal;
 import java.io.IOException;
 import java.io.InputStream;
@@ -128,6 +131,26 @@ final class GroupCommandsTest {
         assertEquals(2, succeed("group reset-offsets g --to end").size());
         await("the count", () -> succeed("group describe g").get(0).endsWith(" waiting=10"));
         assertTrue(succeed("group describe g --json").get(0).contains("\"waiting\":10,\"members\""));
+    }
+
+    @Test
+    void shouldShowTheLagAsWaitingToACallerThatMayNotRead(@TempDir Path directory) {
+        broker.close();
+        broker = Broker.start(BrokerConfig.builder()
+                .brokerId(1)
+                .dataDirectory(directory)
+                .coordination("local:memory")
+                .security(SecurityConfig.builder()
+                        .authorizer((principal, right, type, name) -> right == Right.DESCRIBE)
+                        .build())
+                .build());
+        client = broker.client();
+        String retries = RetryTopics.nameOf("jobs", "g");
+        client.admin().createTopic(retries, 1, 1);
+        client.producer().send(retries, null, new byte[1]).join();
+        client.admin().alterConsumerGroupOffsets("g", Map.of(new TopicPartition(retries, 0), new OffsetAndMetadata(0)));
+
+        assertTrue(succeed("group describe g").get(0).endsWith(" lag=1 waiting=1"));
     }
 
     @Test
