@@ -86,7 +86,7 @@
       <plugin>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <excludePackageNames>*.internal,*.thread</excludePackageNames>
+          <excludePackageNames>*.internal,*.internal.*,*.thread</excludePackageNames>
         </configuration>
       </plugin>
     </plugins>

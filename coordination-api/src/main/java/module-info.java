@@ -10,6 +10,7 @@ module io.tidemark.coordination {
     exports io.tidemark.coordination.spi;
     // Not API. Tidemark's other jars use these, also from the class path.
     exports io.tidemark.coordination.internal;
+    exports io.tidemark.coordination.internal.support;
     exports io.tidemark.coordination.thread;
 
     uses io.tidemark.coordination.CoordinationProvider;

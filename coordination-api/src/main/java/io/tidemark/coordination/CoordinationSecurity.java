@@ -1,6 +1,6 @@
 package io.tidemark.coordination;
 
-import io.tidemark.coordination.spi.TypedPath;
+import io.tidemark.coordination.internal.support.TypedPath;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidemark.coordination;
 
 import io.tidemark.coordination.internal.UriLogin;
-import io.tidemark.coordination.spi.LocalUri;
+import io.tidemark.coordination.internal.support.LocalUri;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Locale;

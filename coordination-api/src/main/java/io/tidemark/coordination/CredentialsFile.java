@@ -1,8 +1,8 @@
 package io.tidemark.coordination;
 
-import io.tidemark.coordination.spi.SystemSeam;
-import io.tidemark.coordination.spi.TypedPath;
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.SystemSeam;
+import io.tidemark.coordination.internal.support.TypedPath;
+import io.tidemark.coordination.internal.support.TypedText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;

@@ -1,6 +1,6 @@
 package io.tidemark.coordination;
 
-import io.tidemark.coordination.spi.BackgroundFailures;
+import io.tidemark.coordination.internal.support.BackgroundFailures;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

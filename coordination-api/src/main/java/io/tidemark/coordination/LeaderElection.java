@@ -1,6 +1,6 @@
 package io.tidemark.coordination;
 
-import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.internal.support.SystemSeam;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.UUID;

@@ -1,6 +1,6 @@
 package io.tidemark.coordination;
 
-import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.internal.support.SystemSeam;
 import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Path;

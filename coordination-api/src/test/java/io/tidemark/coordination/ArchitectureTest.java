@@ -12,8 +12,8 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.internal.UriLogin;
-import io.tidemark.coordination.spi.DurableFiles;
-import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.internal.support.DurableFiles;
+import io.tidemark.coordination.internal.support.SystemSeam;
 import io.tidemark.testing.StructureRules;
 import io.tidemark.testing.StructureRules.MainClasses;
 import java.nio.channels.FileChannel;
@@ -40,7 +40,7 @@ final class ArchitectureTest {
                     "javax.crypto..",
                     "javax.net.ssl..",
                     "io.tidemark.coordination",
-                    "io.tidemark.coordination.internal",
+                    "io.tidemark.coordination.internal..",
                     "io.tidemark.coordination.spi",
                     "io.tidemark.coordination.thread",
                     "org.apache.commons.io..",

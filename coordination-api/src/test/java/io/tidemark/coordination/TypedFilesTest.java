@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.TypedText;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;

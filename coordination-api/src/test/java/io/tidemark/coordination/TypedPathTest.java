@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.coordination.spi.TypedPath;
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.TypedPath;
+import io.tidemark.coordination.internal.support.TypedText;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.Files;

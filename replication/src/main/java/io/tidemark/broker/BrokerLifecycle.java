@@ -16,7 +16,7 @@ import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.EnsembleMember;
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.image.Endpoint;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.StorageException;

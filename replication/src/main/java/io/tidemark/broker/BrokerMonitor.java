@@ -4,7 +4,7 @@ import io.tidemark.broker.BrokerState.Status;
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.conductor.ConductorObserver;
 import io.tidemark.conductor.FirstFailure;
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.GroupsTopic;

@@ -6,7 +6,7 @@ import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.EnsembleMember;
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.log.StoreLife;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.move.Store;

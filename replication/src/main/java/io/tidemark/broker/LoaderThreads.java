@@ -1,6 +1,6 @@
 package io.tidemark.broker;
 
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.fetch.LoadScheduler;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.log.thread.Workers;

@@ -2,7 +2,7 @@ package io.tidemark.broker;
 
 import static io.tidemark.metadata.ShellWords.shellWord;
 
-import io.tidemark.coordination.spi.LocalUri;
+import io.tidemark.coordination.internal.support.LocalUri;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;

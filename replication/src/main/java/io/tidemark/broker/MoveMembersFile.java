@@ -2,7 +2,7 @@ package io.tidemark.broker;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.internal.support.SystemSeam;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.FileSystem;
 import java.io.IOException;

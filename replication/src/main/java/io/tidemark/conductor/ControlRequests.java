@@ -9,7 +9,7 @@ import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicDefaults;
 import io.tidemark.coordination.EnsembleMember;
-import io.tidemark.coordination.spi.EnsembleText;
+import io.tidemark.coordination.internal.EnsembleText;
 import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;

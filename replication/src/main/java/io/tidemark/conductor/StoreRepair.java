@@ -6,7 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Entry;
-import io.tidemark.coordination.spi.LocalUri;
+import io.tidemark.coordination.internal.support.LocalUri;
 import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.metadata.InventoryJson;
 import io.tidemark.metadata.MetadataFormatException;

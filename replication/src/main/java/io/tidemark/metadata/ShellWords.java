@@ -1,6 +1,6 @@
 package io.tidemark.metadata;
 
-import io.tidemark.coordination.spi.DurableFiles;
+import io.tidemark.coordination.internal.support.DurableFiles;
 
 /** Quotes the URIs and paths in a command that an error advises. */
 public final class ShellWords {

@@ -5,7 +5,7 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.internal.UriLogin;
-import io.tidemark.coordination.spi.LocalUri;
+import io.tidemark.coordination.internal.support.LocalUri;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.move.Store;
 import io.tidemark.move.StoreContents;

@@ -3,8 +3,8 @@ package io.tidemark.security;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.tidemark.coordination.spi.DurableFiles;
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.DurableFiles;
+import io.tidemark.coordination.internal.support.TypedText;
 import io.tidemark.security.internal.ScramUsers;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

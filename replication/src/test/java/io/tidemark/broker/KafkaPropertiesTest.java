@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.TypedText;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.SecurityProtocol;
 import java.nio.file.Path;

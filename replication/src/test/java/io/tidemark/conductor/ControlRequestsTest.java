@@ -14,7 +14,7 @@ import io.tidemark.controller.Placement;
 import io.tidemark.controller.TopicDefaults;
 import io.tidemark.controller.TopicRequests;
 import io.tidemark.coordination.EnsembleMember;
-import io.tidemark.coordination.spi.EnsembleText;
+import io.tidemark.coordination.internal.EnsembleText;
 import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.log.memory.Buffers;

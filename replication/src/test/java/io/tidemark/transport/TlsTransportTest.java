@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.coordination.Await;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
-import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.coordination.internal.TlsMaterial;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.security.ClientAuth;
 import io.tidemark.security.SecurityConfig;

@@ -2,9 +2,9 @@ package io.tidemark.coordination.local;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
-import io.tidemark.coordination.spi.BackgroundFailures;
-import io.tidemark.coordination.spi.DurableFiles;
-import io.tidemark.coordination.spi.LockFile;
+import io.tidemark.coordination.internal.support.BackgroundFailures;
+import io.tidemark.coordination.internal.support.DurableFiles;
+import io.tidemark.coordination.internal.support.LockFile;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.AsynchronousFileChannel;

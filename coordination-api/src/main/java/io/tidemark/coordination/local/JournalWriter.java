@@ -2,8 +2,8 @@ package io.tidemark.coordination.local;
 
 import io.tidemark.coordination.Change;
 import io.tidemark.coordination.Entry;
-import io.tidemark.coordination.spi.BackgroundFailures;
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.BackgroundFailures;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.coordination.thread.Runner;
 import java.io.IOException;
 import java.time.Duration;

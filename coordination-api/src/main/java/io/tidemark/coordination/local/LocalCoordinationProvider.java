@@ -3,7 +3,7 @@ package io.tidemark.coordination.local;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationProvider;
-import io.tidemark.coordination.spi.LocalUri;
+import io.tidemark.coordination.internal.support.LocalUri;
 import java.net.URI;
 
 /**

@@ -8,7 +8,7 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.TooLargeException;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnOp;
-import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.internal.support.SystemSeam;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.tidemark.coordination.local;
 
-import io.tidemark.coordination.spi.BackgroundFailures;
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.BackgroundFailures;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

@@ -3,6 +3,7 @@ package io.tidemark.coordination.spi;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.SessionListener;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,8 @@
 package io.tidemark.coordination.spi;
 
 import io.tidemark.coordination.CoordinationConfig;
+import io.tidemark.coordination.internal.support.BackgroundFailures;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.coordination.thread.Runner;
 import io.tidemark.coordination.thread.Workers;
 import java.time.Duration;

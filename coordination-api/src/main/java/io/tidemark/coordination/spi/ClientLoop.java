@@ -1,5 +1,8 @@
 package io.tidemark.coordination.spi;
 
+import io.tidemark.coordination.internal.support.BackgroundFailures;
+import io.tidemark.coordination.internal.support.SystemSeam;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;
 import java.util.TreeSet;

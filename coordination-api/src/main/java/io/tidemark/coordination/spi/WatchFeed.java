@@ -10,6 +10,8 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
+import io.tidemark.coordination.internal.support.SystemSeam;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;
 import java.util.ArrayList;

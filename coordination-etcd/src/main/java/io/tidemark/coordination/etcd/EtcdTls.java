@@ -8,8 +8,8 @@ import io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Credentials;
 import io.tidemark.coordination.TlsConfig;
-import io.tidemark.coordination.spi.TlsCache;
-import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.coordination.internal.TlsCache;
+import io.tidemark.coordination.internal.TlsMaterial;
 import java.util.Optional;
 import javax.net.ssl.SSLException;
 

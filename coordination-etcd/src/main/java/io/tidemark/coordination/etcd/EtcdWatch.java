@@ -13,7 +13,7 @@ import io.tidemark.coordination.Change;
 import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Listing;
-import io.tidemark.coordination.spi.RetryPause;
+import io.tidemark.coordination.internal.support.RetryPause;
 import io.tidemark.coordination.spi.WatchFeed;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -26,6 +26,7 @@ final class ArchitectureTest {
                     "java..",
                     "javax.net.ssl",
                     "io.tidemark.coordination",
+                    "io.tidemark.coordination.internal..",
                     "io.tidemark.coordination.spi",
                     "io.tidemark.coordination.thread",
                     "io.tidemark.coordination.etcd",

@@ -1,6 +1,6 @@
 package io.tidemark.coordination.zk;
 
-import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.internal.support.SystemSeam;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package io.tidemark.coordination.zk;
 
-import io.tidemark.coordination.spi.RetryPause;
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.RetryPause;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Collection;

@@ -1,8 +1,8 @@
 package io.tidemark.coordination.zk;
 
 import io.tidemark.coordination.CoordinationException;
+import io.tidemark.coordination.internal.TlsMaterial;
 import io.tidemark.coordination.spi.ClientLoop;
-import io.tidemark.coordination.spi.TlsMaterial;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -3,7 +3,7 @@ package io.tidemark.coordination.zk;
 import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.internal.HandshakeSocket;
-import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.coordination.internal.TlsMaterial;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;

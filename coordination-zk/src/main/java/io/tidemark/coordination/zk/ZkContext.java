@@ -1,12 +1,12 @@
 package io.tidemark.coordination.zk;
 
 import io.tidemark.coordination.CoordinationConfig;
-import io.tidemark.coordination.spi.BackgroundFailures;
+import io.tidemark.coordination.internal.support.BackgroundFailures;
+import io.tidemark.coordination.internal.support.SystemSeam;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.coordination.spi.CallbackExecutor;
 import io.tidemark.coordination.spi.ClientLoop;
 import io.tidemark.coordination.spi.PendingCalls;
-import io.tidemark.coordination.spi.SystemSeam;
-import io.tidemark.coordination.spi.Uninterruptibly;
 import java.time.Duration;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeoutException;

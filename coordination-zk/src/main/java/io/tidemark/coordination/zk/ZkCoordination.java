@@ -14,7 +14,7 @@ import io.tidemark.coordination.TxnOp;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Watch;
 import io.tidemark.coordination.WatchListener;
-import io.tidemark.coordination.spi.BackgroundFailures;
+import io.tidemark.coordination.internal.support.BackgroundFailures;
 import io.tidemark.coordination.spi.WatchFeed;
 import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;

@@ -6,7 +6,7 @@ import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Listing;
-import io.tidemark.coordination.spi.RetryPause;
+import io.tidemark.coordination.internal.support.RetryPause;
 import io.tidemark.coordination.spi.WatchFeed;
 import java.time.Duration;
 import java.util.ArrayList;

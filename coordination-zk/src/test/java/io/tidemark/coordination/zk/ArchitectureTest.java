@@ -28,7 +28,7 @@ final class ArchitectureTest {
                     "javax.net.ssl..",
                     "javax.security..",
                     "io.tidemark.coordination",
-                    "io.tidemark.coordination.internal",
+                    "io.tidemark.coordination.internal..",
                     "io.tidemark.coordination.spi",
                     "io.tidemark.coordination.thread",
                     "io.tidemark.coordination.zk..",

@@ -13,7 +13,7 @@ import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.fixture.Processes;
-import io.tidemark.coordination.spi.DurableFiles;
+import io.tidemark.coordination.internal.support.DurableFiles;
 import io.tidemark.log.io.internal.LockFile;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;

@@ -13,7 +13,7 @@ import io.tidemark.broker.ThreadingMode;
 import io.tidemark.broker.TimestampConfig;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.coordination.CoordinationSecurity;
-import io.tidemark.coordination.spi.TypedPath;
+import io.tidemark.coordination.internal.support.TypedPath;
 import io.tidemark.group.GroupLimits;
 import io.tidemark.group.GroupSettings;
 import io.tidemark.log.LogConfig;

@@ -4,7 +4,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.client.internal.admin.ClusterReader;
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.log.thread.Runner;
 import java.time.Duration;

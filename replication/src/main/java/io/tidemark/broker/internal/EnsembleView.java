@@ -6,7 +6,7 @@ import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.EnsembleMember.State;
 import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.WatchListener;
-import io.tidemark.coordination.spi.EnsembleText;
+import io.tidemark.coordination.internal.EnsembleText;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;

@@ -1,6 +1,6 @@
 package io.tidemark.security.internal;
 
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.TypedText;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.Authorizer;
 import io.tidemark.security.Principal;

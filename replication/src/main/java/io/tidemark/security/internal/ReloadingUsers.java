@@ -1,7 +1,7 @@
 package io.tidemark.security.internal;
 
-import io.tidemark.coordination.spi.SystemSeam;
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.SystemSeam;
+import io.tidemark.coordination.internal.support.TypedText;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;

@@ -1,7 +1,7 @@
 package io.tidemark.security.internal;
 
-import io.tidemark.coordination.spi.SystemSeam;
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.SystemSeam;
+import io.tidemark.coordination.internal.support.TypedText;
 import io.tidemark.security.Authorizer;
 import io.tidemark.security.Principal;
 import io.tidemark.security.ResourceType;

@@ -4,7 +4,7 @@ import static io.tidemark.security.internal.ScramHash.SHA_256;
 import static io.tidemark.security.internal.ScramHash.SHA_512;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.TypedText;
 import io.tidemark.security.Principal;
 import java.nio.CharBuffer;
 import java.nio.file.Path;

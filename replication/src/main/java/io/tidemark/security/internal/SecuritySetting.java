@@ -2,7 +2,7 @@ package io.tidemark.security.internal;
 
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
-import io.tidemark.coordination.spi.TypedPath;
+import io.tidemark.coordination.internal.support.TypedPath;
 import io.tidemark.log.setting.Setting;
 import io.tidemark.log.setting.Setting.Section;
 import io.tidemark.security.Authorizer;

@@ -3,7 +3,7 @@ package io.tidemark.broker.internal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.coordination.EnsembleMember;
-import io.tidemark.coordination.spi.EnsembleText;
+import io.tidemark.coordination.internal.EnsembleText;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
-import io.tidemark.coordination.spi.TlsMaterial;
+import io.tidemark.coordination.internal.TlsMaterial;
 import io.tidemark.security.SecurityConfig;
 import java.io.IOException;
 import java.nio.ByteBuffer;

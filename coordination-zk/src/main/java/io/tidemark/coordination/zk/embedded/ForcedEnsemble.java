@@ -2,7 +2,7 @@ package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.CoordinationServer;
-import io.tidemark.coordination.spi.TlsCache;
+import io.tidemark.coordination.internal.TlsCache;
 import io.tidemark.coordination.zk.embedded.Greeting.Position;
 import io.tidemark.coordination.zk.embedded.Identity.Copy;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;

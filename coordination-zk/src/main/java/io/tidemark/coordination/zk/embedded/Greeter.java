@@ -1,7 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.spi.SystemSeam;
-import io.tidemark.coordination.spi.TlsCache;
+import io.tidemark.coordination.internal.TlsCache;
+import io.tidemark.coordination.internal.support.SystemSeam;
 import io.tidemark.coordination.zk.embedded.GreetingPace.Outcome;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;

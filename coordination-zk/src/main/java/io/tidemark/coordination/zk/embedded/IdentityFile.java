@@ -3,9 +3,9 @@ package io.tidemark.coordination.zk.embedded;
 import static java.nio.file.StandardOpenOption.APPEND;
 
 import io.tidemark.coordination.CoordinationException;
-import io.tidemark.coordination.spi.DurableFiles;
-import io.tidemark.coordination.spi.LockFile;
-import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.internal.support.DurableFiles;
+import io.tidemark.coordination.internal.support.LockFile;
+import io.tidemark.coordination.internal.support.SystemSeam;
 import io.tidemark.coordination.zk.embedded.Identity.Copy;
 import java.io.Closeable;
 import java.io.File;

@@ -1,7 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationServer;
-import io.tidemark.coordination.spi.DurableFiles;
+import io.tidemark.coordination.internal.support.DurableFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;

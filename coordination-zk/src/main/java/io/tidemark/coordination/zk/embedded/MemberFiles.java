@@ -1,7 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.spi.DurableFiles;
-import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.internal.support.DurableFiles;
+import io.tidemark.coordination.internal.support.SystemSeam;
 import java.io.File;
 import java.io.FileOutputStream;
 import java.io.IOException;

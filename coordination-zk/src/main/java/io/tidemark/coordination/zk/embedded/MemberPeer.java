@@ -1,7 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationServer;
-import io.tidemark.coordination.spi.TlsCache;
+import io.tidemark.coordination.internal.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.DataInputStream;
 import java.io.IOException;

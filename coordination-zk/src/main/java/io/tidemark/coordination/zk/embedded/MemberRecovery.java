@@ -2,7 +2,7 @@ package io.tidemark.coordination.zk.embedded;
 
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.tidemark.coordination.spi.DurableFiles;
+import io.tidemark.coordination.internal.support.DurableFiles;
 import java.io.BufferedInputStream;
 import java.io.File;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.spi.SystemSeam;
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.SystemSeam;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;
 import java.util.Arrays;

@@ -1,6 +1,6 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.spi.TlsCache;
+import io.tidemark.coordination.internal.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;

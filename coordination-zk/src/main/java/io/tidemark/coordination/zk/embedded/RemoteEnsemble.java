@@ -8,7 +8,7 @@ import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.OutcomeUnknownException;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
-import io.tidemark.coordination.spi.TlsCache;
+import io.tidemark.coordination.internal.TlsCache;
 import io.tidemark.coordination.zk.ZkCoordinationProvider;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import io.tidemark.coordination.zk.embedded.Survey.NotYet;

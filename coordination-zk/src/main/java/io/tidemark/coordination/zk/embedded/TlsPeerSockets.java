@@ -1,7 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.CoordinationException;
-import io.tidemark.coordination.spi.TlsCache;
+import io.tidemark.coordination.internal.TlsCache;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.Socket;

@@ -1,6 +1,6 @@
 package io.tidemark.coordination.zk.embedded;
 
-import io.tidemark.coordination.spi.SystemSeam;
+import io.tidemark.coordination.internal.support.SystemSeam;
 import io.tidemark.coordination.zk.embedded.Greeting.Position;
 import java.net.InetSocketAddress;
 import java.util.Map;

@@ -20,7 +20,7 @@ import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
-import io.tidemark.coordination.spi.TlsCache;
+import io.tidemark.coordination.internal.TlsCache;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;

@@ -13,7 +13,7 @@ import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.TestIdentity;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
-import io.tidemark.coordination.spi.TlsCache;
+import io.tidemark.coordination.internal.TlsCache;
 import io.tidemark.coordination.zk.embedded.MemberList.Member;
 import java.io.IOException;
 import java.net.Socket;

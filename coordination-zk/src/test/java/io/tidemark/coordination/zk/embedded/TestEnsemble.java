@@ -20,7 +20,7 @@ import io.tidemark.coordination.Key;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
-import io.tidemark.coordination.spi.TlsCache;
+import io.tidemark.coordination.internal.TlsCache;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.tidemark.coordination.postgres;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.OutcomeUnknownException;
-import io.tidemark.coordination.spi.RetryPause;
-import io.tidemark.coordination.spi.SystemSeam;
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.RetryPause;
+import io.tidemark.coordination.internal.support.SystemSeam;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.coordination.thread.Runner;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

@@ -8,7 +8,7 @@ import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.internal.admin.ClientAdmin;
 import io.tidemark.client.internal.admin.MoveTargets;
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.TypedText;
 import io.tidemark.metadata.AdminInboxJson;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.text.LogText;

@@ -1,7 +1,7 @@
 package io.tidemark.tools.cli;
 
-import io.tidemark.coordination.spi.TypedPath;
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.TypedPath;
+import io.tidemark.coordination.internal.support.TypedText;
 import io.tidemark.text.LogText;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;

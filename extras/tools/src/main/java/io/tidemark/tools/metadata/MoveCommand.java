@@ -3,7 +3,7 @@ package io.tidemark.tools.metadata;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.internal.StoreInUseException;
 import io.tidemark.coordination.internal.UriLogin;
-import io.tidemark.coordination.spi.LocalUri;
+import io.tidemark.coordination.internal.support.LocalUri;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataSnapshot;
 import io.tidemark.migration.MetadataStore;

@@ -1,6 +1,6 @@
 package io.tidemark.tools.metadata;
 
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.TypedText;
 import io.tidemark.migration.DirectoryInventory;
 import io.tidemark.migration.MetadataRebuild;
 import io.tidemark.migration.MetadataStore;

@@ -1,6 +1,6 @@
 package io.tidemark.tools.system;
 
-import io.tidemark.coordination.spi.DurableFiles;
+import io.tidemark.coordination.internal.support.DurableFiles;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;

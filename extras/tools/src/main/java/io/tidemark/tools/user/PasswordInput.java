@@ -1,7 +1,7 @@
 package io.tidemark.tools.user;
 
 import io.tidemark.coordination.Secret;
-import io.tidemark.coordination.spi.TypedText;
+import io.tidemark.coordination.internal.support.TypedText;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Terminal;
 import java.io.Console;

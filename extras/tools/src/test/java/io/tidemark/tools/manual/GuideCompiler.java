@@ -46,7 +46,7 @@ final class GuideCompiler {
             import io.tidemark.backup.*;
             import io.tidemark.broker.*;
             import io.tidemark.coordination.*;
-            import io.tidemark.coordination.spi.TlsMaterial;
+            import io.tidemark.coordination.internal.TlsMaterial;
             import io.tidemark.metrics.*;
             import io.tidemark.micrometer.*;
             import io.tidemark.security.*;

@@ -11,7 +11,7 @@ import io.tidemark.broker.internal.ClusterSampler;
 import io.tidemark.broker.internal.GroupSeries;
 import io.tidemark.broker.internal.Probes;
 import io.tidemark.coordination.EnsembleMember;
-import io.tidemark.coordination.spi.Uninterruptibly;
+import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.thread.Runner;

@@ -7,7 +7,7 @@ import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.agent.Metadata;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
 import io.tidemark.coordination.EnsembleMember;
-import io.tidemark.coordination.spi.EnsembleText;
+import io.tidemark.coordination.internal.EnsembleText;
 import io.tidemark.metadata.Release;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;

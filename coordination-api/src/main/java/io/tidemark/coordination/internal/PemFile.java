@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
 import io.tidemark.coordination.thread.Runner;
 import java.io.CharConversionException;

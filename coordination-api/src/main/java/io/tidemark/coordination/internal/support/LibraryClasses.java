@@ -1,14 +1,8 @@
-package io.tidemark.coordination.spi;
-
-import org.jetbrains.annotations.ApiStatus;
+package io.tidemark.coordination.internal.support;
 
 /**
  * Loads classes of other libraries whose static initializers change the state of the whole JVM. Thread-safe.
- *
- * <p>Meant for Tidemark's own code. Instead, use {@link Class#forName(String)}.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class LibraryClasses {
     /** ZooKeeper sets this, which changes every TLS server of the host. */
     private static final String RENEGOTIATION = "jdk.tls.rejectClientInitiatedRenegotiation";

@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -18,18 +18,13 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
-import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Fsyncs and renames on Linux, macOS and Windows, for files outside the log. An interrupt affects none of the methods.
  *
  * <p>On macOS only a channel's {@code force} issues {@code F_FULLFSYNC}. {@code FileDescriptor.sync} and the open
  * option {@code SYNC} leave the data in the drive's cache.
- *
- * <p>Meant for Tidemark's own code. Instead, use {@code FileChannel.force} and {@code Files.move}.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class DurableFiles {
     /** Whether this JVM runs on Windows. */
     public static final boolean IS_WINDOWS = File.separatorChar == '\\';

@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal;
 
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.EnsembleMember.State;
@@ -8,15 +8,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The members of an ensemble as they are stored and sent: a line {@code ID HOST:PORT STATE} for each.
- *
- * <p>Meant for Tidemark's own code. Instead, use the accessors of {@link EnsembleMember}.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class EnsembleText {
     /** Where the leader of an embedded ensemble stores the members. No move or export copies it. */
     public static final Key KEY = Key.of("/ensemble_members");

@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -6,16 +6,11 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.regex.Pattern;
-import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Converts between {@code local:} URIs and directories. On Windows, {@code local:C:\data} and {@code
  * local:\\server\share} are accepted as typed, and stand for {@code local:/C:/data} and {@code local:////server/share}.
- *
- * <p>Meant for Tidemark's own code. Instead, use {@code LocalStore} to open a directory.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class LocalUri {
     private static final String PREFIX = "local:";
 

@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
 import java.io.IOException;
 import java.io.StringReader;

@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
 import java.io.Closeable;
 import java.io.IOException;
@@ -7,7 +7,6 @@ import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
-import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,11 +16,7 @@ import org.jspecify.annotations.Nullable;
  * a guard: a shared lock on one byte of its directory. The JDK rejects overlapping locks by inode for the whole JVM,
  * whatever the path or class loader. log-storage, which does not depend on this module, has a copy that must choose the
  * same byte.
- *
- * <p>Meant for Tidemark's own code. Instead, use {@code FileChannel.tryLock}.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class LockFile implements Closeable {
     private @Nullable AsynchronousFileChannel guard;
     private @Nullable AsynchronousFileChannel channel;

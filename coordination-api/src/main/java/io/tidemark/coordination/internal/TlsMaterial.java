@@ -1,9 +1,11 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsConfig;
 import io.tidemark.coordination.TlsStore;
+import io.tidemark.coordination.internal.support.SystemSeam;
+import io.tidemark.coordination.internal.support.TypedText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;

@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -14,14 +14,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.commons.io.ByteOrderMark;
 import org.apache.commons.io.input.BOMInputStream;
-import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Decodes the files that people edit. A file is UTF-8, or has a byte order mark that says UTF-16. Comments may be in
  * any encoding, so a parser calls {@link #decode}, and then {@link #check} for all that is not a comment.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class TypedText {
     /** Half a surrogate pair, which no valid bytes decode to. */
     private static final String UNDECODABLE = "\uDC00";

@@ -1,16 +1,11 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
-import org.jetbrains.annotations.ApiStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Logs failures of work that has no caller to throw to, such as a timer task or the last stage of a future.
- *
- * <p>Meant for Tidemark's own code. Instead, use a logger of your own.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class BackgroundFailures {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundFailures.class);
 

@@ -1,17 +1,12 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Bounded waits that an interrupt does not shorten, so that an interrupted {@code close} still releases everything.
- *
- * <p>Meant for Tidemark's own code. Instead, use the timed waits of {@code java.util.concurrent}.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class Uninterruptibly {
     private Uninterruptibly() {}
 

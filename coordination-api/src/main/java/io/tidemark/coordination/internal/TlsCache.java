@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal;
 
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.TlsConfig;
@@ -16,7 +16,6 @@ import java.util.Objects;
 import java.util.Optional;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
-import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,11 +24,7 @@ import org.slf4j.LoggerFactory;
  * Parses each file of a {@link TlsConfig} once per change, because opening a key store costs more than a handshake.
  * Changes are detected by contents, so it does not matter how a file is replaced. While a file is unusable, as in the
  * middle of a renewal, its last usable contents stay in use. Thread-safe.
- *
- * <p>Meant for Tidemark's own code. Instead, use {@link TlsMaterial#read}.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class TlsCache {
     private static final Logger LOG = LoggerFactory.getLogger(TlsCache.class);
 

@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
 import java.io.File;
 import java.nio.file.InvalidPathException;
@@ -6,18 +6,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jetbrains.annotations.ApiStatus;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Parses a path in a setting or an option. A leading {@code ~} is the home directory, and other shell syntax is
  * rejected. A name that exists is taken literally, because it may hold data.
- *
- * <p>Meant for Tidemark's own code. Instead, use {@link java.nio.file.Path#of}.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class TypedPath {
     static final boolean IS_WINDOWS = File.separatorChar == '\\';
 

@@ -1,16 +1,11 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal.support;
 
 import java.time.Duration;
-import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The pauses between attempts that keep failing. They double up to a threshold, and then grow by an eighth each time,
  * up to two seconds. The slow growth lets a session outlast a short outage. Not thread-safe.
- *
- * <p>Meant for Tidemark's own code. Instead, use a backoff of your own.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class RetryPause {
     private static final long PAUSE_NS_MAX = 2_000_000_000L;
     private static final int GROWTH_DIVISOR = 8;

@@ -1,4 +1,4 @@
-package io.tidemark.coordination.spi;
+package io.tidemark.coordination.internal;
 
 import java.net.Socket;
 import java.security.cert.CertificateException;
