@@ -1,5 +1,6 @@
 package io.tidemark.tools.compat;
 
+import static io.tidemark.tools.compat.SampleNativeGroups.GROWN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.broker.Broker;
@@ -9,6 +10,7 @@ import io.tidemark.client.Consumer;
 import io.tidemark.client.Listener;
 import io.tidemark.coordination.Await;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.tools.compat.SampleNativeGroups.Callbacks;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -53,35 +56,60 @@ class ReleasedGroupsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(from = "EIGHTH")
+    @EnumSource(from = "NINTH")
     void shouldAssignOnlyForTheNativeMembersThatAllowedIt(ReleasedFiles release) throws IOException {
         release.extract("native-groups", directory);
         try (Broker broker = SampleBroker.start(directory)) {
             Client client = broker.client();
             assertEquals(expected("groups.txt"), SampleGroups.describe(client));
-            // A group with a classic record becomes incremental at the coordinator's next check. Release 0.8 also
-            // assigned for members without callbacks. Their groups keep all members and partitions, and get a leader.
-            List<String> members = expected("members.txt").stream()
-                    .map(line -> release == ReleasedFiles.EIGHTH && !line.startsWith("only-INCREMENTAL ")
-                            ? line.replace(" coordinator ", " leader ")
-                            : line)
-                    .toList();
-            Await.until(
-                    () -> members + ", got " + SampleNativeGroups.describe(client),
-                    () -> members.equals(SampleNativeGroups.describe(client)));
+            // A group with a classic record becomes incremental at the coordinator's next check.
+            awaitMembers(expected("members.txt"), client);
 
             // The other member does not poll, so a rebalance of the whole group would not end.
-            List<String> values = new ArrayList<>();
-            try (Consumer member = SampleNativeGroups.member(
-                    client, SampleNativeGroups.GROWN, SampleNativeGroups.Callbacks.INCREMENTAL)) {
-                Await.until(() -> "a record", () -> {
-                    member.poll(Duration.ofMillis(10))
-                            .forEach(record -> values.add(SampleCluster.text(record.value())));
-                    return !values.isEmpty();
-                });
+            try (Consumer member = SampleNativeGroups.member(client, GROWN, Callbacks.INCREMENTAL)) {
+                assertEquals(expected("next.txt"), readOneEach(List.of(member)));
             }
-            assertEquals(expected("next.txt"), values);
         }
+    }
+
+    /** Release 0.8 also assigned for members without callbacks. Their groups get a leader, and rebalance once. */
+    @Test
+    void shouldContinueAnIncrementalGroupWithAMemberWithoutCallbacks() throws IOException {
+        ReleasedFiles.EIGHTH.extract("native-groups", directory);
+        try (Broker broker = SampleBroker.start(directory)) {
+            Client client = broker.client();
+            assertEquals(expected("groups.txt"), SampleGroups.describe(client));
+            awaitMembers(
+                    expected("members.txt").stream()
+                            .map(line -> line.startsWith("only-INCREMENTAL ")
+                                    ? line
+                                    : line.replace(" coordinator ", " leader "))
+                            .toList(),
+                    client);
+
+            try (Consumer first = SampleNativeGroups.member(client, GROWN, Callbacks.NONE);
+                    Consumer second = SampleNativeGroups.member(client, GROWN, Callbacks.INCREMENTAL)) {
+                assertEquals(List.of("unread-0", "unread-1"), readOneEach(List.of(first, second)));
+            }
+        }
+    }
+
+    private static void awaitMembers(List<String> members, Client client) {
+        Await.until(
+                () -> members + ", got " + SampleNativeGroups.describe(client),
+                () -> members.equals(SampleNativeGroups.describe(client)));
+    }
+
+    /** Polls until there are as many values as members, and returns them sorted. */
+    private static List<String> readOneEach(List<Consumer> members) {
+        List<String> values = new ArrayList<>();
+        Await.until(() -> "a record for each member, got " + values, () -> {
+            for (Consumer member : members) {
+                member.poll(Duration.ofMillis(10)).forEach(record -> values.add(SampleCluster.text(record.value())));
+            }
+            return values.size() >= members.size();
+        });
+        return values.stream().sorted().toList();
     }
 
     @ParameterizedTest
