@@ -13,6 +13,8 @@ module io.tidemark.log {
     exports io.tidemark.log.io;
     // Not API. Tidemark's other jars use these, also from the class path.
     exports io.tidemark.log.memory;
+    exports io.tidemark.log.replica;
+    exports io.tidemark.log.replica.shared;
     exports io.tidemark.log.retention;
     exports io.tidemark.log.setting;
     exports io.tidemark.log.thread;

@@ -95,7 +95,7 @@ public class AppendBenchmark extends PeerBenchmark {
             while (log.logStartOffset() == 0) {
                 prepare();
                 for (int i = 0; i < BURST; i++) {
-                    log.append(batch.buffer(), 0, batch.length(), 1);
+                    log.replica().append(batch.buffer(), 0, batch.length(), 1);
                 }
             }
         }
@@ -121,7 +121,7 @@ public class AppendBenchmark extends PeerBenchmark {
     public long tidemark(TidemarkState state) {
         long offset = 0;
         for (int i = 0; i < BURST; i++) {
-            offset = state.log.append(state.batch.buffer(), 0, state.batch.length(), 1);
+            offset = state.log.replica().append(state.batch.buffer(), 0, state.batch.length(), 1);
         }
         return offset;
     }

@@ -147,12 +147,18 @@ public class CommittedReadBenchmark {
                 builder.transactional(true).control(false).reset();
                 builder.append(System.currentTimeMillis(), null, new byte[100]);
                 int length = builder.build(id, (short) 0, round);
-                long offset = log.append(builder.buffer(), 0, length, log.latestEpoch());
+                long offset = log.replica()
+                        .append(builder.buffer(), 0, length, log.replica().latestEpoch());
                 firstOffsets[i] = batches[i]++ == 0 ? offset : firstOffsets[i];
                 if (!commits || (round + i) % BATCHES_PER_TRANSACTION == 0 || round == rounds - 1) {
                     new TransactionMarker(id, (short) 0, commits, round + 1, firstOffsets[i])
                             .build(builder, System.currentTimeMillis());
-                    log.append(builder.buffer(), 0, builder.length(), log.latestEpoch());
+                    log.replica()
+                            .append(
+                                    builder.buffer(),
+                                    0,
+                                    builder.length(),
+                                    log.replica().latestEpoch());
                     batches[i] = 0;
                 }
             }

@@ -117,7 +117,7 @@ public class CompactionBenchmark extends PeerBenchmark {
                     .segmentBytes(SEGMENT_BYTES)
                     .build();
             log = store.openLog(new TopicPartition("table", 0), new UUID(1, 1), config);
-            fill(batch -> log.append(Buffers.wrap(batch), 0, batch.length, 0));
+            fill(batch -> log.replica().append(Buffers.wrap(batch), 0, batch.length, 0));
             log.flush();
             log.releaseOwnership();
         }

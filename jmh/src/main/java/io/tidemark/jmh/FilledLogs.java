@@ -40,7 +40,7 @@ final class FilledLogs {
         BatchBuilder batch = batch(count, valueBytes);
         try (Log log = open(directory)) {
             while (log.logEndOffset() < records(logBytes, count, valueBytes)) {
-                log.append(batch.buffer(), 0, batch.length(), 0);
+                log.replica().append(batch.buffer(), 0, batch.length(), 0);
             }
         }
     }

@@ -113,7 +113,7 @@ public class GarbageBenchmark {
         private long append() {
             long offset = 0;
             for (int i = 0; i < BURST; i++) {
-                offset = log.append(batch.buffer(), 0, batch.length(), 1);
+                offset = log.replica().append(batch.buffer(), 0, batch.length(), 1);
             }
             store.maintain();
             return offset;

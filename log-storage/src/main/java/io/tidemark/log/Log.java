@@ -10,6 +10,7 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.read.LogReader;
 import io.tidemark.log.read.TailPosition;
+import io.tidemark.log.replica.ReplicaLog;
 import io.tidemark.log.segment.SegmentWriter;
 import io.tidemark.log.state.CleanerProgress;
 import io.tidemark.log.state.FlushPoint;
@@ -22,7 +23,6 @@ import io.tidemark.log.store.StoreSalvage;
 import io.tidemark.log.tail.OpenLogBatches;
 import io.tidemark.log.thread.Headroom;
 import io.tidemark.log.write.GuardedWrites;
-import io.tidemark.log.write.LogAppender;
 import io.tidemark.log.write.LogFlusher;
 import io.tidemark.log.write.WriterGuard;
 import java.nio.file.Path;
@@ -34,7 +34,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.agrona.DirectBuffer;
 import org.agrona.concurrent.SystemNanoClock;
 import org.jspecify.annotations.Nullable;
 
@@ -52,30 +51,18 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p><b>Threading.</b> Only the owner thread may append, start epochs and truncate. The first thread to do so is the
- * owner until it ends or calls {@link #releaseOwnership()}. A log from {@link #open(Path)} or {@link #openShared} has
- * no owner, so any thread may call these methods. Other methods are thread-safe. An append is visible to every read
- * that starts after it. To delete old records and close files, maintenance sometimes needs the owner to roll or unmap
- * the active segment. The next append does this; an owner that may be idle for long should call {@link #doOwnerWork()}
- * when {@link #hasOwnerWork()} is true.
+ * <p><b>Threading.</b> Only the owner thread may append and truncate. The first thread to do so is the owner until it
+ * ends or calls {@link #releaseOwnership()}. A log from {@link #open(Path)} or {@link #openShared} has no owner, so any
+ * thread may call these methods. Other methods are thread-safe. An append is visible to every read that starts after
+ * it. To delete old records and close files, maintenance sometimes needs the owner to roll or unmap the active segment.
+ * The next append does this; an owner that may be idle for long should call {@link #doOwnerWork()} when
+ * {@link #hasOwnerWork()} is true.
  *
  * <p><b>Errors.</b> After a failed write or fsync, and within a {@linkplain LogStoreConfig#checkpointInterval()
  * checkpoint interval} after its files were deleted or replaced, the log rejects writes until it is reopened (see
  * {@link #isFailed()}). A full disk does not fail the log; see {@link DiskFullException}.
  *
  * <p><b>Cost.</b> An append is one copy and a checksum; a read is a lookup. Neither allocates.
- *
- * <p><b>Methods for brokers.</b> A broker replicates a log with the following methods, and an application does not need
- * them. The description of each begins with "For brokers".
- *
- * <ul>
- *   <li>Appends as leader or follower: {@link #append(DirectBuffer, int, int, int)}, {@link #append(DirectBuffer, int,
- *       int, int, AppendRules)}, {@link #lastAppendTimeMs}, {@link #appendReplicated}, {@link #producers}
- *   <li>Leader epochs: {@link #startEpoch}, {@link #latestEpoch}, {@link #endOffsetForEpoch}
- *   <li>Deletion on all replicas: {@link #scheduleDeleteBefore}, {@link #limitTombstoneRemoval}, {@link
- *       #appliedTombstoneLimit}, {@link #inheritTombstoneRemoval}, {@link #replicaRetention}
- *   <li>Disk faults: {@link #retryAllocation}, {@link #suspect}
- * </ul>
  *
  * <p><b>A full heap.</b> Maintenance is delayed. An {@link OutOfMemoryError} or {@link StackOverflowError} in a call
  * leaves no lock or partial batch, but can fail the log.
@@ -98,14 +85,12 @@ public final class Log implements AutoCloseable {
     private final FlushPoint flushPoint;
     private final LogSettings settings;
     private final CleanerProgress progress;
-    private final LogAppender appender;
     private final GuardedWrites writes;
     private final LogReader reader;
     private final LogFlusher flusher;
     private final LogRetention retention;
     private final WriterGuard ownership;
-    private final LogProducers producers;
-    private final ReplicaRetention replicaRetention;
+    private final ReplicaLog replica;
     private final WaitingAppends waitingAppends;
     /** Created on first use, because it needs threads. */
     private volatile @Nullable DurableFutures durableFutures;
@@ -125,14 +110,12 @@ public final class Log implements AutoCloseable {
         settings = owners.settings();
         progress = owners.progress();
 
-        appender = core.appender();
         writes = core.writes();
         reader = core.reader();
         flusher = core.flusher();
         retention = core.retention();
         ownership = core.ownership();
-        producers = new LogProducers(owners, reader, core.snapshots(), writes);
-        replicaRetention = new ReplicaRetention(core);
+        replica = new ReplicaLog(core);
         waitingAppends = new WaitingAppends(core);
     }
 
@@ -251,7 +234,7 @@ public final class Log implements AutoCloseable {
      * is downloaded first. The log that wrote the archive is {@linkplain WriterFencedException fenced}; for a copy that
      * leaves it alone, and for progress, see {@link RemoteLog}.
      *
-     * <p>Only the stored settings come back, and the state of {@link #producers()} does not. The log gets a new id, so
+     * <p>Only the stored settings come back, and the state of idempotent producers does not. The log gets a new id, so
      * it rejects earlier bookmarks of a {@link ReadOnlyTail}.
      *
      * @param location what the log passed to {@link LogConfig.Builder#remote(String)}
@@ -959,163 +942,13 @@ public final class Log implements AutoCloseable {
         }
     }
 
-    // The methods for brokers follow.
-
     /**
-     * For brokers: appends one batch as leader, assigning the log end offset and the given epoch to the stored copy.
-     * Owner thread only.
-     *
-     * @param batch the buffer that holds it: a byte array or a direct byte buffer, never a mapped file
-     * @param index the start of the batch in the buffer
-     * @param length the length in bytes; exactly one batch
-     * @param leaderEpoch 0 or more, not below the latest; a new one begins with this batch
-     * @return the base offset
-     * @throws InvalidBatchException if the bytes are not one valid batch; nothing was stored
-     * @throws DiskFullException if there is no space; nothing was stored
-     * @throws StorageException if the log has failed
-     */
-    public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
-        return writes.append(batch, index, length, leaderEpoch, null);
-    }
-
-    /**
-     * For brokers: like {@link #append(DirectBuffer, int, int, int)}, with rules that replace those of the
-     * configuration.
-     */
-    public long append(DirectBuffer batch, int index, int length, int leaderEpoch, AppendRules rules) {
-        return writes.append(batch, index, length, leaderEpoch, Objects.requireNonNull(rules, "rules"));
-    }
-
-    /**
-     * For brokers: returns the append time that the last append set, or -1 if it set none. Call it on the writer's
-     * thread.
-     */
-    public long lastAppendTimeMs() {
-        return appender.lastAppendTimeMs();
-    }
-
-    /**
-     * For brokers: appends batches as follower. They keep the offsets and epochs that their leader gave them. Owner
-     * thread only. {@link LogConfig#batchBytesMax()} does not apply, and a batch above the segment size gets its own
-     * segment.
-     *
-     * @param batches one or more whole batches: a byte array or a direct byte buffer, never a mapped file
-     * @param index the index where the first begins
-     * @param length the total length
-     * @param maxEpoch largest epoch that a batch may carry
-     * @return the new end of the log
-     * @throws InvalidBatchException if a batch is invalid, its offset is below the log end, or its epoch is above
-     *     {@code maxEpoch} or below the latest; nothing of that batch was stored, but those before it were
-     * @throws DiskFullException if there is no space; the batches before were stored
-     * @throws StorageException if the log has failed
-     */
-    public long appendReplicated(DirectBuffer batches, int index, int length, int maxEpoch) {
-        return writes.appendReplicated(batches, index, length, maxEpoch);
-    }
-
-    /** For brokers: returns the idempotent producer state, for use by the owner thread. */
-    public LogProducers producers() {
-        return producers;
-    }
-
-    /**
-     * For brokers: returns the ages and evictions that replicas exchange.
+     * Returns the methods with which a broker replicates the log. They are not API.
      *
      * @hidden
      */
     @SuppressWarnings("InvalidBlockTag") // Javadoc allows the tag on a method.
-    public ReplicaRetention replicaRetention() {
-        return replicaRetention;
-    }
-
-    /**
-     * For brokers: starts a leader epoch at the log end. It takes effect immediately and is persisted by the next
-     * maintenance cycle. Owner thread only.
-     *
-     * @param leaderEpoch not below the latest; has no effect if it is the latest
-     * @throws IllegalArgumentException if it is below the latest
-     * @throws StorageException if the log has failed
-     */
-    public void startEpoch(int leaderEpoch) {
-        ownership.call(() -> {
-            status.requireWritable();
-            appender.startEpoch(leaderEpoch);
-            return 0;
-        });
-    }
-
-    /** For brokers: returns the latest leader epoch, or {@link #NO_EPOCH} if there is none. */
-    public int latestEpoch() {
-        return segments.epochs().latest();
-    }
-
-    /**
-     * For brokers: returns the largest known epoch at or below the given one and its end offset (KIP-279), or {@link
-     * #NO_EPOCH} and the log start offset if there is none.
-     */
-    public EpochEnd endOffsetForEpoch(int epoch) {
-        return segments.endOffsetForEpoch(epoch);
-    }
-
-    /**
-     * For brokers: makes maintenance run {@link #deleteRecordsBefore} once the high watermark allows it. Truncating or
-     * closing the log cancels the request. Thread-safe; does not block.
-     *
-     * @throws OffsetOutOfRangeException if the offset is above the log end
-     */
-    public void scheduleDeleteBefore(long offset) {
-        LogContext.requireOffset(offset);
-        retention.schedule(offset);
-    }
-
-    /**
-     * For brokers: lets compaction remove expired tombstones only below an offset. For a replica, pass the lowest
-     * {@link #cleanedOffset()} of all replicas, so that none keeps a value and misses its tombstone. The limit can be
-     * lowered. It starts at 0 if the log was opened with a retention limit; other logs start without one. Thread-safe;
-     * does not block.
-     *
-     * @param offset exclusive, 0 or more
-     */
-    public void limitTombstoneRemoval(long offset) {
-        LogContext.requireOffset(offset);
-        progress.limitTombstoneRemoval(offset);
-    }
-
-    /**
-     * For brokers: returns the highest {@linkplain #limitTombstoneRemoval limit} that compaction has applied, or 0. It
-     * is durable before a tombstone is removed, and is reset with {@link #cleanedOffset()}. Thread-safe; does not
-     * block.
-     */
-    public long appliedTombstoneLimit() {
-        return progress.checkpoint().tombstoneLimit();
-    }
-
-    /**
-     * For brokers: raises {@link #tombstonesRemovedBelow()} to that of the log from which this one is copied. The next
-     * maintenance cycle or the close stores it. Owner thread; does not block.
-     */
-    public void inheritTombstoneRemoval(long removedBelow) {
-        LogContext.requireOffset(removedBelow);
-        progress.raiseRemovedBelow(removedBelow);
-    }
-
-    /**
-     * For brokers: tries to allocate space for the last batch that caused a {@link DiskFullException}. Owner thread
-     * only.
-     *
-     * @return false while there is still no space for it
-     * @throws StorageException if the log has failed
-     */
-    public boolean retryAllocation() {
-        return ownership.call(() -> appender.retryAllocation() ? 1 : 0) == 1;
-    }
-
-    /**
-     * For brokers: fails the log because a write to mapped memory may have been lost. Compiled code can raise the
-     * {@link InternalError} after the faulting call has returned, so report it to every log that was recently used. The
-     * next open validates the batches, regardless of how the log is closed. Owner thread only.
-     */
-    public void suspect(InternalError cause) {
-        status.fail("mapped memory could not be accessed", cause);
+    public ReplicaLog replica() {
+        return replica;
     }
 }

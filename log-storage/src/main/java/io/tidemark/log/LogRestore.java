@@ -91,7 +91,7 @@ final class LogRestore {
                     downloadIfCompacted(log, manifest, willCompact);
                 }
             }
-            store.life().recordFeature(LogFeature.ARCHIVE);
+            store.recordFeature(LogFeature.ARCHIVE);
             new RemoteFile(location, 0, manifest, Home.of(fileSystem, directory).closed(true), Standing.OWNER)
                     .write(fileSystem, directory);
             final RemoteSummary restored = summaryOf(location, manifest, null, verifiedBytes, lostOffsets);
@@ -264,10 +264,12 @@ final class LogRestore {
         }
         if (endOffset == manifest.endOffset() && log.logEndOffset() < endOffset) {
             final byte[] empty = manifest.emptyLastBatch();
-            log.appendReplicated(Buffers.wrap(empty), 0, empty.length, Integer.MAX_VALUE);
+            log.replica().appendReplicated(Buffers.wrap(empty), 0, empty.length, Integer.MAX_VALUE);
         }
         log.deleteRecordsBefore(Math.min(start, log.logEndOffset()));
-        log.inheritTombstoneRemoval(Math.min(manifest.contents().compaction().removedBelow(), log.logEndOffset()));
+        log.replica()
+                .inheritTombstoneRemoval(
+                        Math.min(manifest.contents().compaction().removedBelow(), log.logEndOffset()));
         meter.finish();
     }
 
@@ -303,8 +305,10 @@ final class LogRestore {
         while (log.logEndOffset() < nextOffset) {
             final long from = log.logEndOffset();
             final byte[] lost = LostBatch.encode(
-                    from, Math.min(nextOffset, from + Integer.MAX_VALUE), Math.max(0, log.latestEpoch()));
-            log.appendReplicated(Buffers.wrap(lost), 0, lost.length, Integer.MAX_VALUE);
+                    from,
+                    Math.min(nextOffset, from + Integer.MAX_VALUE),
+                    Math.max(0, log.replica().latestEpoch()));
+            log.replica().appendReplicated(Buffers.wrap(lost), 0, lost.length, Integer.MAX_VALUE);
         }
     }
 
@@ -315,7 +319,7 @@ final class LogRestore {
                 // The log starts within its first batch.
                 log.truncateFullyAndStartAt(BatchDescriptor.baseOffset(buffer, index));
             }
-            log.appendReplicated(buffer, index, size, Integer.MAX_VALUE);
+            log.replica().appendReplicated(buffer, index, size, Integer.MAX_VALUE);
             verifiedBytes += size;
             meter.add(size);
         });

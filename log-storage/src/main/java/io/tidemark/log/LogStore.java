@@ -1,7 +1,6 @@
 package io.tidemark.log;
 
 import io.tidemark.log.archive.LogArchive;
-import io.tidemark.log.checkpoint.ReplicaMetadataFile;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.core.Archive;
 import io.tidemark.log.core.OpenLog;
@@ -13,6 +12,8 @@ import io.tidemark.log.io.internal.Disks;
 import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.recovery.RecoveredLog;
+import io.tidemark.log.replica.BrokerLife;
+import io.tidemark.log.replica.ReplicaStore;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.runtime.JdkCaches;
 import io.tidemark.log.segment.DeferredFileCleanup;
@@ -48,7 +49,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -61,7 +61,6 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.agrona.concurrent.EpochClock;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemEpochClock;
@@ -92,14 +91,13 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("try") // A Mutex is only entered and left.
 public final class LogStore implements AutoCloseable {
 
-    private final Path directory;
     private final FileSystem fileSystem;
     private final FileSystem disk;
     private final DirectoryOwnership lock;
     private final DeferredFileCleanup cleanup = new DeferredFileCleanup();
     private final LogDirectories directories;
     private final StoreMetadata storeMetadata;
-    private final StoreLife incarnations;
+    private final ReplicaStore replicas;
     private final LogLoader loader;
     private final DiskReserve reserve;
     private final LogRemoval removal;
@@ -135,7 +133,6 @@ public final class LogStore implements AutoCloseable {
             Path directory, LogStoreConfig config, StoreFileSystem fileSystem, Host host, DirectoryOwnership lock)
             throws IOException {
 
-        this.directory = directory;
         this.fileSystem = fileSystem;
         this.disk = host.fileSystem();
         this.lock = lock;
@@ -147,7 +144,7 @@ public final class LogStore implements AutoCloseable {
                 new StoreMetadata(fileSystem, directory, files, checkpointNs, host.epochClock(), host.nanoClock());
         this.directories = storeMetadata.directories();
         this.clock = storeMetadata.clock();
-        this.incarnations = new StoreLife(fileSystem, storeMetadata, directory, this::requireOpen);
+        final BrokerLife life = new BrokerLife(fileSystem, storeMetadata, directory, this::requireOpen);
         final OpenWriters writers = new OpenWriters(config, fileSystem);
         this.cleaner = new StoreCleaner(config);
         this.listeners = new StoreListeners(logs, storeMetadata, writers, config.bytesMax());
@@ -176,6 +173,7 @@ public final class LogStore implements AutoCloseable {
                         runtime.turns(),
                         () -> Disks.of(host.fileSystem(), directory),
                         listeners.failureListeners()));
+        this.replicas = new ReplicaStore(life, storeMetadata, logs, cycles, maintenance, removal, this::remove);
     }
 
     /**
@@ -249,10 +247,6 @@ public final class LogStore implements AutoCloseable {
 
     private void requireOpen() {
         cycles.requireOpen();
-    }
-
-    private StorageException failed(String what, IOException cause) {
-        return LogDirectories.failed(what, directory, cause);
     }
 
     /**
@@ -333,18 +327,19 @@ public final class LogStore implements AutoCloseable {
         return fileSystem.newId();
     }
 
-    /** Returns the broker's persisted identity and incarnations. */
-    public StoreLife life() {
-        return incarnations;
+    /** Durably lists a feature, before its first file is written. */
+    void recordFeature(LogFeature feature) throws IOException {
+        storeMetadata.recordFeature(feature);
     }
 
     /**
-     * Returns how the disk treats names. Opening a log fails if the disk cannot store its name beside the others.
+     * Returns the methods that only a broker needs. They are not API.
      *
-     * @return what was found when the store was opened
+     * @hidden
      */
-    public FileNames fileNames() {
-        return directories.fileNames();
+    @SuppressWarnings("InvalidBlockTag") // Javadoc allows the tag on a method.
+    public ReplicaStore replicas() {
+        return replicas;
     }
 
     /**
@@ -434,7 +429,7 @@ public final class LogStore implements AutoCloseable {
                 return step.run();
             }
         } catch (final IOException e) {
-            throw failed("log cannot be opened: log=" + tp, e);
+            throw directories.failed("log cannot be opened: log=" + tp, e);
         } finally {
             opening.readLock().unlock();
             busy.remove(tp);
@@ -521,26 +516,6 @@ public final class LogStore implements AutoCloseable {
     }
 
     /**
-     * Sets where the fsyncs for rolled segments and {@link LogStoreConfig#flushBytes()} run. By default {@link
-     * #maintain()} runs them itself, which delays its other work.
-     *
-     * @param executor gets one task at a time and must run each that it accepts; maintenance runs a rejected one
-     */
-    public void flushOn(Executor executor) {
-        maintenance.flushOn(Objects.requireNonNull(executor, "executor"));
-    }
-
-    /**
-     * Starts the background flushes that {@link #maintain()} is late for, as while it deletes a large file. The thread
-     * behind {@link #flushOn} may call this whenever it is idle. Does not wait for maintenance.
-     *
-     * @return the number of logs whose flush has started
-     */
-    public int startLateFlushes() {
-        return maintenance.startLateFlushes(logs);
-    }
-
-    /**
      * Sets the listener that decides whether a log fails when {@link #maintain()} finds corruption. By default a
      * replica fails, and any other log stays usable and logs an error, unless one of its segments has disappeared.
      *
@@ -583,47 +558,6 @@ public final class LogStore implements AutoCloseable {
      */
     public Optional<UUID> topicIdOf(TopicPartition tp) {
         return directories.call("topic id cannot be read: log=" + tp, () -> directories.topicIdOf(tp));
-    }
-
-    /**
-     * Reads the text that {@link #saveReplicaMetadata} stored. The log need not be open.
-     *
-     * @param tp the partition
-     * @return empty when the file is missing or corrupt
-     * @throws StorageException if an I/O error occurs
-     */
-    public Optional<String> replicaMetadata(TopicPartition tp) {
-        return directories.call(
-                "replica metadata cannot be read: log=" + tp,
-                () -> ReplicaMetadataFile.read(fileSystem, directories.directoryOf(tp)));
-    }
-
-    /**
-     * Stores a broker's description of a replica beside its log, atomically and durably. The first description of a new
-     * log is durable only from the log's first flush, as is its directory. Does nothing when there is no such log. Must
-     * not be called while the log is being opened.
-     *
-     * @param tp the partition
-     * @param topicId the topic id
-     * @param text lines that each end with a line feed
-     * @throws StorageException if it may not be durable
-     */
-    public void saveReplicaMetadata(TopicPartition tp, UUID topicId, String text) {
-        Objects.requireNonNull(text, "text");
-        Headroom.requireStack();
-        try (Mutex unused = cycles.lock().enter()) {
-            requireOpen();
-            try {
-                final OpenLog log = logs.get(tp);
-                if (directories.isPresent(tp, topicId)
-                        && (log == null
-                                || !log.owners().flushPoint().directorySync().tryWriteReplicaMetadata(text))) {
-                    ReplicaMetadataFile.write(fileSystem, directories.directoryOf(tp), text);
-                }
-            } catch (final IOException e) {
-                throw failed("replica metadata cannot be saved: log=" + tp, e);
-            }
-        }
     }
 
     /**
@@ -693,22 +627,6 @@ public final class LogStore implements AutoCloseable {
         return remove(tp, topicId, LogRemoval.DELETED);
     }
 
-    /**
-     * Closes a log if necessary and renames its directory with the suffix {@code -stray}, for an operator to inspect.
-     * Waits for any append or maintenance cycle in progress.
-     *
-     * @param tp the partition
-     * @param topicId the topic id
-     * @param isReplaced whether the log will be fetched again from replicas that have all its data. Of several such
-     *     copies only the one that extends furthest is kept; {@link #maintain()} deletes the others.
-     * @return false, with no effect, if there is no such log with this topic id
-     * @throws IllegalStateException if the log is being opened
-     * @throws StorageException if the rename may not be durable
-     */
-    public boolean quarantine(TopicPartition tp, UUID topicId, boolean isReplaced) {
-        return remove(tp, topicId, isReplaced ? LogRemoval.REPLACED : LogRemoval.STRAY);
-    }
-
     private boolean remove(TopicPartition tp, UUID topicId, String suffix) {
         Objects.requireNonNull(topicId, "topicId");
         requireOpen();
@@ -725,21 +643,10 @@ public final class LogStore implements AutoCloseable {
                 }
             }
         } catch (final IOException e) {
-            throw failed("log cannot be removed: log=" + tp, e);
+            throw directories.failed("log cannot be removed: log=" + tp, e);
         } finally {
             busy.remove(tp);
         }
-    }
-
-    /**
-     * Schedules the quarantined directories of the given topics for deletion by {@link #maintain()}.
-     *
-     * @return the number of directories
-     * @throws StorageException if an I/O error occurs
-     */
-    public int deleteStrays(Set<UUID> topicIds) {
-        requireOpen();
-        return directories.call("strays cannot be deleted", () -> removal.deleteStrays(topicIds));
     }
 
     /** Returns the number of deleted logs whose directories {@link #maintain()} has not yet removed. */
@@ -758,28 +665,6 @@ public final class LogStore implements AutoCloseable {
     /** Returns the heap use that grows with the data. Does not wait for the disk, and also works after closing. */
     public LogStoreMemory memory() {
         return memory.use(cleaner.reservedBytes());
-    }
-
-    /** Returns the last checkpointed high watermark, which may be stale, or 0 if there is none. */
-    public long checkpointedHighWatermark(TopicPartition tp) {
-        return storeMetadata.offsets().highWatermark(tp);
-    }
-
-    /**
-     * Durably checkpoints high watermarks, keeping the entries of other existing logs. They are read under the
-     * checkpoint lock, so if the caller lowers one before truncating, a concurrent checkpoint cannot restore it.
-     *
-     * @param hws gives offsets by partition; called once, must not call this store
-     * @throws StorageException if they may not be durable
-     */
-    public void checkpointHighWatermarks(Supplier<Map<TopicPartition, Long>> hws) {
-        requireOpen();
-        try {
-            storeMetadata.beginRun();
-            storeMetadata.offsets().writeHighWatermarks(hws, directories);
-        } catch (final IOException e) {
-            throw failed("high watermarks cannot be checkpointed", e);
-        }
     }
 
     /**
@@ -832,7 +717,7 @@ public final class LogStore implements AutoCloseable {
                         work.run();
                     }
                 } catch (final IOException e) {
-                    throw failed("lock cannot be released", e);
+                    throw directories.failed("lock cannot be released", e);
                 }
             }
         } finally {
@@ -889,7 +774,7 @@ public final class LogStore implements AutoCloseable {
                 storeMetadata.close(List.copyOf(known));
             }
         } catch (final IOException e) {
-            problem = failed("data directory cannot be closed cleanly", e);
+            problem = directories.failed("data directory cannot be closed cleanly", e);
         }
         if (problem != null) {
             throw problem;
@@ -920,7 +805,7 @@ public final class LogStore implements AutoCloseable {
         loader.kept().forEach(kept -> loader.discard(kept.partition(), kept.topicId()));
         cleaner.stop(false);
         if (problem != null) {
-            throw failed("data directory cannot be abandoned", problem);
+            throw directories.failed("data directory cannot be abandoned", problem);
         }
     }
 }

@@ -28,14 +28,14 @@ class AbandonTest {
     @Test
     void shouldFindTheRecordsAndNoCleanStopWhenTheDirectoryWasAbandoned() {
         LogStore abandoned = LogStore.open(directory, LogStoreConfig.defaults());
-        abandoned.life().beginIncarnation(1);
+        abandoned.replicas().life().beginIncarnation(1);
         append(abandoned.openLog(NAME, TOPIC_ID, LogConfig.defaults()), 0, "a", "b");
         abandoned.abandon();
         abandoned.close();
 
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             assertFalse(store.wasCleanlyStopped());
-            assertEquals(1, store.life().beginIncarnation(2));
+            assertEquals(1, store.replicas().life().beginIncarnation(2));
             Log log = store.openLog(NAME, TOPIC_ID, LogConfig.defaults());
             assertEquals(List.of("0@0=a", "1@0=b"), records(log, 0));
         }
@@ -47,7 +47,7 @@ class AbandonTest {
         FaultyFileSystem disk = new FaultyFileSystem();
         disk.reboot("boot");
         LogStore failing = open(disk);
-        failing.life().beginIncarnation(1);
+        failing.replicas().life().beginIncarnation(1);
         Log log = failing.openLog(NAME, TOPIC_ID, LogConfig.defaults());
         append(log, 0, "a");
         disk.failNth(FaultyFileSystem.Call.FORCE, 1, new IOException("Input/output error"));
@@ -55,10 +55,10 @@ class AbandonTest {
         failing.abandon();
 
         try (LogStore store = open(disk)) {
-            assertEquals(2, store.life().beginIncarnation(2));
+            assertEquals(2, store.replicas().life().beginIncarnation(2));
         }
         try (LogStore store = open(disk)) {
-            assertEquals(2, store.life().beginIncarnation(3), "the loss was told once");
+            assertEquals(2, store.replicas().life().beginIncarnation(3), "the loss was told once");
         }
     }
 
@@ -68,13 +68,13 @@ class AbandonTest {
         FaultyFileSystem disk = new FaultyFileSystem();
         disk.reboot("boot");
         try (LogStore store = open(disk)) {
-            assertEquals(1, store.life().beginIncarnation(1));
+            assertEquals(1, store.replicas().life().beginIncarnation(1));
         }
         try (LogStore store = open(disk)) {
-            assertEquals(1, store.life().beginIncarnation(2));
+            assertEquals(1, store.replicas().life().beginIncarnation(2));
         }
         try (LogStore store = open(disk)) {
-            assertEquals(4, store.life().beginIncarnation(4), "incarnation 3 ran on another copy");
+            assertEquals(4, store.replicas().life().beginIncarnation(4), "incarnation 3 ran on another copy");
         }
     }
 

@@ -95,7 +95,7 @@ class ActiveLogsTest {
     void shouldMaintainAChangedLogBeforeTheNextCheckOfAll() {
         writeTo(4);
         logs.get(0).append(new byte[4000]);
-        logs.get(1).scheduleDeleteBefore(1);
+        logs.get(1).replica().scheduleDeleteBefore(1);
         store.reconfigure(
                 logs.get(2).partition(),
                 CONFIG.toBuilder().flushInterval(Duration.ofMillis(50)).build());

@@ -81,11 +81,11 @@ class AllocationTest {
         final BatchBuilder large = largeBatch();
         try (Log log = Log.openSingleWriter(directory, config)) {
             for (int i = 0; i < 8000; i++) {
-                log.append(large.buffer(), 0, large.length(), 0);
+                log.replica().append(large.buffer(), 0, large.length(), 0);
             }
             final long before = allocated();
             for (int i = 0; i < 4000; i++) {
-                log.append(large.buffer(), 0, large.length(), 0);
+                log.replica().append(large.buffer(), 0, large.length(), 0);
             }
             final long bytes = allocated() - before;
             assertTrue(bytes <= NOISE_BYTES, "allocated " + bytes);
@@ -94,7 +94,7 @@ class AllocationTest {
 
     private static void append(Log log, BatchBuilder batch) {
         for (int i = 0; i < OPERATIONS; i++) {
-            log.append(batch.buffer(), 0, batch.length(), 0);
+            log.replica().append(batch.buffer(), 0, batch.length(), 0);
         }
     }
 
@@ -132,7 +132,7 @@ class AllocationTest {
                 store.maintain();
             }
             final long before = allocated();
-            log.append(batch.buffer(), 0, batch.length(), 0);
+            log.replica().append(batch.buffer(), 0, batch.length(), 0);
             bytes += allocated() - before;
         }
         return bytes;
@@ -163,7 +163,7 @@ class AllocationTest {
         int rolls = 0;
         while (rolls < ROLLS) {
             final long start = log.logStartOffset();
-            log.append(batch.buffer(), 0, batch.length(), 0);
+            log.replica().append(batch.buffer(), 0, batch.length(), 0);
             store.maintain();
             rolls += log.logStartOffset() > start ? 1 : 0;
         }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.replica.shared.AppendRules;
 import java.nio.file.Path;
 import java.util.List;
 import org.agrona.DirectBuffer;
@@ -40,7 +41,7 @@ class AppendWithGapsTest {
     }
 
     private static long append(Log log, DirectBuffer batch) {
-        return log.producers().appendWithGaps(batch, 0, batch.capacity(), 0, RULES);
+        return log.replica().producers().appendWithGaps(batch, 0, batch.capacity(), 0, RULES);
     }
 
     @Test
@@ -76,7 +77,8 @@ class AppendWithGapsTest {
     void shouldRejectGapsInAnOrdinaryAppend() {
         try (Log log = Log.open(directory)) {
             for (final DirectBuffer batch : List.of(batch(3, 0, 1), Buffers.wrap(LostBatch.encodeEmpty(0, 1, -1)))) {
-                assertThrows(InvalidBatchException.class, () -> log.append(batch, 0, batch.capacity(), 0, RULES));
+                assertThrows(
+                        InvalidBatchException.class, () -> log.replica().append(batch, 0, batch.capacity(), 0, RULES));
             }
         }
     }

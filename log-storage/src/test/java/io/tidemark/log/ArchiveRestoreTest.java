@@ -84,7 +84,7 @@ class ArchiveRestoreTest {
     @Test
     void shouldRestoreIntoAStoreWithTheLastEpoch() {
         try (Log log = open("log", small(store))) {
-            log.startEpoch(7);
+            log.replica().startEpoch(7);
             append(log, 2);
             log.positions().commit("mail", 3);
         }
@@ -95,7 +95,7 @@ class ArchiveRestoreTest {
             remote.restore(logs, "orders");
             final Log log = logs.openShared("orders", small(store).build());
             assertRecords(log, 0, 10);
-            assertEquals(7, log.latestEpoch());
+            assertEquals(7, log.replica().latestEpoch());
             assertEquals(Map.of("mail", 3L), log.positions().all());
             assertFails(IllegalStateException.class, "log is open", () -> remote.restore(logs, "orders"));
         }

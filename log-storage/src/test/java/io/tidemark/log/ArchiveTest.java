@@ -261,7 +261,7 @@ class ArchiveTest {
             assertEquals(507, describe().startOffset());
             await(() -> dataKeys(store).size() == 1);
             spill(log, 100);
-            log.scheduleDeleteBefore(509);
+            log.replica().scheduleDeleteBefore(509);
             await(() -> log.logStartOffset() == 509);
             assertRecords(log, 509, 1_020);
         }

@@ -78,14 +78,14 @@ class BackgroundFlushTest {
     /** Returns a thread that is blocked in the fsync of a background flush. */
     private Thread stallFlush(LogStore store) throws InterruptedException {
         final List<Runnable> tasks = new ArrayList<>();
-        store.flushOn(tasks::add);
+        store.replicas().flushOn(tasks::add);
         maintainForASecond(store);
         assertEquals(1, tasks.size());
         stallsNext.set(true);
         final Thread thread = new Thread(tasks.get(0));
         thread.start();
         stalled.awaitStall();
-        store.flushOn(Runnable::run);
+        store.replicas().flushOn(Runnable::run);
         return thread;
     }
 
@@ -111,7 +111,7 @@ class BackgroundFlushTest {
 
     /** Opens a replica whose segments take two batches of {@link #appendLarge}, and whose flushes never run. */
     private static Log openWithLateFlushes(LogStore store) {
-        store.flushOn(never -> {});
+        store.replicas().flushOn(never -> {});
         return store.openLog(
                 ORDERS, TOPIC, LogConfig.builder().segmentBytes(1_500_000).build());
     }
@@ -161,7 +161,7 @@ class BackgroundFlushTest {
     @Test
     void shouldMakeItsSuccessorDurableBeforeASegmentIsDeleted() throws IOException {
         final LogStore store = open("data", disk, FLUSH_BYTES);
-        store.flushOn(never -> {});
+        store.replicas().flushOn(never -> {});
         final Log log = store.openLog(
                 ORDERS, TOPIC, SMALL.toBuilder().retentionBytes(8_000).build());
         append(log, 13);
@@ -249,10 +249,10 @@ class BackgroundFlushTest {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);
             store.maintain();
             append(log, 5);
-            assertEquals(0, store.startLateFlushes());
+            assertEquals(0, store.replicas().startLateFlushes());
 
             time.pass(Duration.ofMillis(100));
-            assertEquals(1, store.startLateFlushes());
+            assertEquals(1, store.replicas().startLateFlushes());
             assertEquals(4, log.flushedOffset());
         }
     }
@@ -347,7 +347,7 @@ class BackgroundFlushTest {
     void shouldFlushOnlyRolledSegmentsWithoutALimit() {
         try (LogStore store = open("data", disk, LogConfig.UNLIMITED)) {
             final Log log = store.openLog(ORDERS, TOPIC, SMALL);
-            store.flushOn(task -> {
+            store.replicas().flushOn(task -> {
                 throw new RejectedExecutionException();
             });
             append(log, 11);

@@ -280,13 +280,13 @@ class BackupTest {
     void shouldKeepTheProducersWhoseRecordsWereDeleted() {
         try (Log log = Log.openSingleWriter(source, SMALL)) {
             append(log, "a", 3);
-            log.producers().scheduleSnapshot(3, table -> table.onBatch(7, (short) 0, 0, 0, 1, 0));
+            log.replica().producers().scheduleSnapshot(3, table -> table.onBatch(7, (short) 0, 0, 0, 1, 0));
             log.deleteRecordsBefore(1);
             log.backup(backup);
         }
         try (Log copy = restored(backup)) {
             final List<Long> producers = new ArrayList<>();
-            assertEquals(3, copy.producers().replay((ProducerBatches)
+            assertEquals(3, copy.replica().producers().replay((ProducerBatches)
                     (id, epoch, sequence, base, next, time) -> producers.add(id)));
             assertEquals(List.of(7L), producers);
         }
@@ -784,7 +784,7 @@ class BackupTest {
     @Test
     void shouldRejectABrokersDirectoryAndOneWithoutALog() {
         try (LogStore store = LogStore.open(source, LogStoreConfig.defaults())) {
-            store.life().bind("cluster", 1);
+            store.replicas().life().bind("cluster", 1);
             final Log log = store.openLog(new TopicPartition("orders", 0), new UUID(1, 1), SMALL);
             assertRejected(IllegalArgumentException.class, "stop the broker", () -> log.backup(backup));
         }

@@ -134,8 +134,8 @@ class BatchContentTest {
         builder.build(12, (short) 3, -1);
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             final MutableDirectBuffer theirs = Buffers.wrap(array(marker));
-            log.append(theirs, 0, theirs.capacity(), 0);
-            log.append(builder.buffer(), 0, builder.length(), 0);
+            log.replica().append(theirs, 0, theirs.capacity(), 0);
+            log.replica().append(builder.buffer(), 0, builder.length(), 0);
             final List<String> seen = new ArrayList<>();
             log.forEachBatch(
                     0,
@@ -181,7 +181,7 @@ class BatchContentTest {
                 Log log = store.openLog(new TopicPartition("log", 0), store.newId(), config)) {
             for (final MutableDirectBuffer memory :
                     List.of(Buffers.wrap(given), Buffers.wrap(direct(given), 0, given.length))) {
-                log.append(memory, 0, given.length, 5);
+                log.replica().append(memory, 0, given.length, 5);
                 assertArrayEquals(built(builder), given);
             }
             try (LogSlice slice = new LogSlice()) {
@@ -198,12 +198,12 @@ class BatchContentTest {
                 assertEquals(123_456, records.timestamp());
                 // A batch already marked with append time is rejected: only the leader may set it.
                 final MutableDirectBuffer stamped = Buffers.wrap(stored);
-                final InvalidBatchException rejected =
-                        assertThrows(InvalidBatchException.class, () -> log.append(stamped, 0, stamped.capacity(), 5));
+                final InvalidBatchException rejected = assertThrows(
+                        InvalidBatchException.class, () -> log.replica().append(stamped, 0, stamped.capacity(), 5));
                 assertTrue(String.valueOf(rejected.getMessage()).contains("field=attributes"), rejected.getMessage());
                 // A follower keeps what its leader stamped.
                 stamped.putLong(0, 4, ByteOrder.BIG_ENDIAN);
-                assertEquals(6, log.appendReplicated(stamped, 0, stamped.capacity(), 5));
+                assertEquals(6, log.replica().appendReplicated(stamped, 0, stamped.capacity(), 5));
                 assertEquals(123_456, log.maxTimestamp());
             }
         }
@@ -313,7 +313,9 @@ class BatchContentTest {
                 final MutableDirectBuffer batch = Buffers.wrap(bad);
                 batch.putInt(17, (int) crc.getValue(), ByteOrder.BIG_ENDIAN);
                 final InvalidBatchException rejected = assertThrows(
-                        InvalidBatchException.class, () -> log.append(batch, 0, bad.length, 0), "byte " + change[0]);
+                        InvalidBatchException.class,
+                        () -> log.replica().append(batch, 0, bad.length, 0),
+                        "byte " + change[0]);
                 problems.add(
                         change[0] + " " + String.valueOf(rejected.getMessage()).replaceAll(": log=.*", ""));
             }

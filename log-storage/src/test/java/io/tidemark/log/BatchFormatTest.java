@@ -90,13 +90,16 @@ class BatchFormatTest {
                 flipped[i] ^= 0x41;
                 final MutableDirectBuffer bad = Buffers.wrap(flipped);
                 if (i < 12 || i >= 16) {
-                    assertThrows(InvalidBatchException.class, () -> log.append(bad, 0, bad.capacity(), 0), "byte " + i);
+                    assertThrows(
+                            InvalidBatchException.class,
+                            () -> log.replica().append(bad, 0, bad.capacity(), 0),
+                            "byte " + i);
                 }
             }
             assertEquals(0, log.logEndOffset());
-            assertThrows(InvalidBatchException.class, () -> log.append(good, 0, good.capacity() - 1, 0));
-            assertThrows(IndexOutOfBoundsException.class, () -> log.append(good, 1, good.capacity(), 0));
-            assertEquals(0, log.append(good, 0, good.capacity(), 0));
+            assertThrows(InvalidBatchException.class, () -> log.replica().append(good, 0, good.capacity() - 1, 0));
+            assertThrows(IndexOutOfBoundsException.class, () -> log.replica().append(good, 1, good.capacity(), 0));
+            assertEquals(0, log.replica().append(good, 0, good.capacity(), 0));
         }
     }
 
@@ -107,13 +110,13 @@ class BatchFormatTest {
         final LogConfig exact =
                 LogConfig.builder().segmentBytes(size).batchBytesMax(size).build();
         try (Log log = Log.openSingleWriter(directory.resolve("exact"), exact)) {
-            assertEquals(0, log.append(batch, 0, size, 0));
-            assertEquals(1, log.append(batch, 0, size, 0));
+            assertEquals(0, log.replica().append(batch, 0, size, 0));
+            assertEquals(1, log.replica().append(batch, 0, size, 0));
         }
         final LogConfig less =
                 LogConfig.builder().segmentBytes(size).batchBytesMax(size - 1).build();
         try (Log log = Log.openSingleWriter(directory.resolve("less"), less)) {
-            assertThrows(InvalidBatchException.class, () -> log.append(batch, 0, size, 0));
+            assertThrows(InvalidBatchException.class, () -> log.replica().append(batch, 0, size, 0));
         }
     }
 
@@ -128,8 +131,8 @@ class BatchFormatTest {
         final MutableDirectBuffer inArray = Buffers.wrap(array, 10, 900);
         inArray.putBytes(3, batch, 0, batch.capacity());
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
-            assertEquals(0, log.append(shifted, 50, batch.capacity(), 0));
-            assertEquals(1, log.append(inArray, 3, batch.capacity(), 0));
+            assertEquals(0, log.replica().append(shifted, 50, batch.capacity(), 0));
+            assertEquals(1, log.replica().append(inArray, 3, batch.capacity(), 0));
             assertEquals(2, TestBatches.records(log, 0).size());
         }
     }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.log.replica.shared.EpochEnd;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -69,7 +70,7 @@ final class CompactedLog implements AutoCloseable {
                     new RecordHeaders().add("h" + appended.size(), null));
             appended.add(record);
         }
-        log.append(builder.buffer(), 0, builder.build(producerId, (short) 0, sequence), epoch);
+        log.replica().append(builder.buffer(), 0, builder.build(producerId, (short) 0, sequence), epoch);
     }
 
     void appendRandom(SplittableRandom random, int batches, int keys) {
@@ -130,7 +131,9 @@ final class CompactedLog implements AutoCloseable {
     }
 
     List<EpochEnd> epochEnds() {
-        return IntStream.rangeClosed(0, epoch).mapToObj(log::endOffsetForEpoch).toList();
+        return IntStream.rangeClosed(0, epoch)
+                .mapToObj(log.replica()::endOffsetForEpoch)
+                .toList();
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.replica.shared.EpochEnd;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

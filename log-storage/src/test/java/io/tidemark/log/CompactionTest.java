@@ -69,7 +69,7 @@ class CompactionTest {
             table.appendRandom(random, 4, 100);
             final long end = table.log.logEndOffset();
             table.highWatermark.set(end);
-            table.log.limitTombstoneRemoval(end);
+            table.log.replica().limitTombstoneRemoval(end);
             table.appendRandom(random, 3, 100);
             for (int steps = random.nextInt(30); steps > 0; steps--) {
                 table.store.maintain();
@@ -87,7 +87,7 @@ class CompactionTest {
         }
         assertTrue(table.log.cleanedOffset() > table.log.logStartOffset());
         table.highWatermark.set(Long.MAX_VALUE);
-        table.log.limitTombstoneRemoval(Long.MAX_VALUE);
+        table.log.replica().limitTombstoneRemoval(Long.MAX_VALUE);
         table.log.compact();
         table.maintain();
         table.check();
@@ -100,12 +100,12 @@ class CompactionTest {
         open();
         table.append("a=1", "b=1", "a", "b");
         table.log.compact();
-        table.log.limitTombstoneRemoval(4);
+        table.log.replica().limitTombstoneRemoval(4);
         pass(Duration.ofHours(23));
         assertEquals(4, reopen().cleanedOffset());
         pass(Duration.ofHours(2));
         assertEquals(List.of("a", "b"), table.records());
-        table.log.limitTombstoneRemoval(3);
+        table.log.replica().limitTombstoneRemoval(3);
         table.maintain();
         assertEquals(List.of("b"), table.records());
     }
@@ -209,14 +209,14 @@ class CompactionTest {
             table.appendAs(7, sequence, "a=" + sequence);
         }
         table.append("a=9", "a=10");
-        log.producers().scheduleSnapshot(11, into -> into.onBatch(7, (short) 0, 8, 8, 9, 8));
+        log.replica().producers().scheduleSnapshot(11, into -> into.onBatch(7, (short) 0, 8, 8, 9, 8));
         log.compact();
         final List<Integer> sequences = new ArrayList<>();
         log.forEachBatch(0, 9, batch -> sequences.add(batch.baseSequence()));
         assertEquals(List.of(0, 4, 5, 6, 7, 8), sequences);
         assertEquals(List.of("a=10"), table.records());
         assertEquals(10, log.offsetForTimestamp(0));
-        assertEquals(11, reopen().producers().replay((ProducerBatches)
+        assertEquals(11, reopen().replica().producers().replay((ProducerBatches)
                 (id, epoch, sequence, base, next, time) -> assertEquals(8, sequence)));
     }
 
@@ -227,7 +227,7 @@ class CompactionTest {
         for (final boolean isMarker : List.of(false, true)) {
             final BatchBuilder batch = new BatchBuilder(256).transactional(true).control(isMarker);
             batch.append(1, isMarker ? new byte[4] : "a".getBytes(UTF_8), new byte[6]);
-            log.append(batch.buffer(), 0, batch.build(7, (short) 0, 0), 0);
+            log.replica().append(batch.buffer(), 0, batch.build(7, (short) 0, 0), 0);
         }
         assertEquals(3, log.compact());
         assertEquals(List.of("a=committed"), table.records());
@@ -338,7 +338,7 @@ class CompactionTest {
         try (Log log = Log.openSingleWriter(
                 directory.resolve("source"),
                 table.config.segmentBytes(1 << 20).batchBytesMax(size).build())) {
-            log.append(Buffers.wrap(batch), 0, size, 0);
+            log.replica().append(Buffers.wrap(batch), 0, size, 0);
             log.backup(directory.resolve("backup"));
             log.compact();
             // The last part has all its records, but not the checksum that the backup knows.

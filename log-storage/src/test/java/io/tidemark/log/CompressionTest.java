@@ -137,7 +137,7 @@ class CompressionTest {
         assertEquals(300, expected.size());
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             // Appending as leader opens the batch and checks its records.
-            log.append(Buffers.wrap(bytes), 0, bytes.length, 0);
+            log.replica().append(Buffers.wrap(bytes), 0, bytes.length, 0);
             log.forEachBatch(0, 300, batch -> {
                 assertEquals(compression, batch.compression());
                 assertEquals(expected, lines(batch));
@@ -180,7 +180,7 @@ class CompressionTest {
         final RecordBatch batch = new RecordBatch().wrap(builder.buffer(), 0, builder.length());
         assertTrue(batch.records().next());
         try (Log log = Log.openSingleWriter(directory.resolve("exact"), LogConfig.defaults())) {
-            assertEquals(0, log.append(builder.buffer(), 0, builder.length(), 0));
+            assertEquals(0, log.replica().append(builder.buffer(), 0, builder.length(), 0));
         }
         builder.reset();
         builder.append(1, null, new byte[most.length + 1]);
@@ -191,7 +191,8 @@ class CompressionTest {
         assertTrue(
                 String.valueOf(rejected.getMessage()).contains("decompressedBytesMax=67108864"), rejected.getMessage());
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
-            assertThrows(InvalidBatchException.class, () -> log.append(builder.buffer(), 0, builder.length(), 0));
+            assertThrows(
+                    InvalidBatchException.class, () -> log.replica().append(builder.buffer(), 0, builder.length(), 0));
             assertEquals(0, log.logEndOffset());
         }
     }
@@ -261,8 +262,8 @@ class CompressionTest {
         crc.update(bytes, 21, bytes.length - 21);
         batch.putInt(17, (int) crc.getValue(), ByteOrder.BIG_ENDIAN);
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
-            final InvalidBatchException rejected =
-                    assertThrows(InvalidBatchException.class, () -> log.append(batch, 0, bytes.length, 0));
+            final InvalidBatchException rejected = assertThrows(
+                    InvalidBatchException.class, () -> log.replica().append(batch, 0, bytes.length, 0));
             assertTrue(String.valueOf(rejected.getMessage()).contains("field=maxTimestamp"), rejected.getMessage());
         }
     }
@@ -277,7 +278,7 @@ class CompressionTest {
                     final BatchBuilder builder = new BatchBuilder(10_000).compression(compression);
                     builder.append(1, null, new byte[5000]);
                     builder.build(-1, (short) -1, -1);
-                    log.append(builder.buffer(), 0, builder.length(), 0);
+                    log.replica().append(builder.buffer(), 0, builder.length(), 0);
                     log.forEachBatch(
                             0,
                             1,

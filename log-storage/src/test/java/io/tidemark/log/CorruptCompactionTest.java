@@ -60,7 +60,7 @@ class CorruptCompactionTest {
         try (Warnings warnings = new Warnings()) {
             final Log log = open();
             table.builder.append(32, "gone ".getBytes(UTF_8), null, new RecordHeaders());
-            log.append(table.builder.buffer(), 0, table.builder.build(-1, (short) -1, -1), 0);
+            log.replica().append(table.builder.buffer(), 0, table.builder.build(-1, (short) -1, -1), 0);
             assertEquals(8, log.compact());
             passTombstoneRetention();
             SmallLog.append(log, 1, "k0");

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.replica.shared.EpochEnd;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -52,7 +53,7 @@ final class CrashCheck {
             first = checkedLines(log, what);
             // A crash never loses fsynced data, so it must not be mistaken for external deletion (D-04, ST-29).
             assertEquals(0, log.recoveryReport().lostOffsets(), what);
-            assertTrue(script.incarnation < 0 || store.life().storedSince() >= 0, what);
+            assertTrue(script.incarnation < 0 || store.replicas().life().storedSince() >= 0, what);
             if (script.mayBeGone && log.logEndOffset() == 0) {
                 assertEquals(List.of(), first, what);
             } else if (image.isPowerFailure() && (image.wasRecovered() || !wasClean)) {
@@ -80,9 +81,9 @@ final class CrashCheck {
 
     /** Checks the store-wide metadata. Opening a log that lost its tail also lowers its high watermark. */
     static void checkStore(CrashScript script, LogStore store, boolean wasOpened, String what) {
-        assertTrue(store.life().previousIncarnation() >= script.incarnation, what);
-        assertTrue(store.life().highestControllerEpoch() >= script.controllerEpoch, what);
-        final long highWatermark = store.checkpointedHighWatermark(CrashScript.PARTITION);
+        assertTrue(store.replicas().life().previousIncarnation() >= script.incarnation, what);
+        assertTrue(store.replicas().life().highestControllerEpoch() >= script.controllerEpoch, what);
+        final long highWatermark = store.replicas().checkpointedHighWatermark(CrashScript.PARTITION);
         assertTrue(
                 highWatermark == script.highWatermarks[0]
                         || highWatermark == script.highWatermarks[1]
@@ -90,7 +91,8 @@ final class CrashCheck {
                         || (script.mayBeGone && highWatermark == 0),
                 () -> what + ", highWatermark=" + highWatermark);
         if (script.isBound) {
-            assertEquals("cluster-a", store.life().identity().clusterId().orElseThrow(), what);
+            assertEquals(
+                    "cluster-a", store.replicas().life().identity().clusterId().orElseThrow(), what);
         }
     }
 
@@ -109,7 +111,7 @@ final class CrashCheck {
                 lines.isEmpty() || log.logEndOffset() > CrashScript.offsetOf(lines.get(lines.size() - 1)),
                 () -> what + ", logEndOffset=" + log.logEndOffset());
         for (int epoch = 0; epoch < EPOCHS; epoch++) {
-            assertEquals(endOf(log, lines, epoch), log.endOffsetForEpoch(epoch), what + ", epoch=" + epoch);
+            assertEquals(endOf(log, lines, epoch), log.replica().endOffsetForEpoch(epoch), what + ", epoch=" + epoch);
         }
         checkTimes(log, what);
         return lines;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.replica.BrokerLife;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,7 +52,7 @@ final class CrashScript {
     /** The log start after the current call empties the log; otherwise -1. */
     long startNext = -1;
     /** Highest incarnation that was begun durably. */
-    long incarnation = StoreLife.NO_INCARNATION;
+    long incarnation = BrokerLife.NO_INCARNATION;
     /** Highest controller epoch that was recorded durably. */
     long controllerEpoch = -1;
     /** High watermark that was checkpointed, and the one that may be. */
@@ -138,7 +139,7 @@ final class CrashScript {
         final long offset = log().logEndOffset();
         inFlight = List.of(offset + "@" + epoch + "=" + value);
         final MutableDirectBuffer batch = TestBatches.batch(record -> timeOf(value), value);
-        assertEquals(offset, log().append(batch, 0, batch.capacity(), epoch));
+        assertEquals(offset, log().replica().append(batch, 0, batch.capacity(), epoch));
         appendedAll();
     }
 
@@ -267,27 +268,27 @@ final class CrashScript {
     }
 
     void beginEpoch(int epoch) {
-        log().startEpoch(epoch);
+        log().replica().startEpoch(epoch);
     }
 
     void bind() {
-        store().life().bind("cluster-a", 3);
+        store().replicas().life().bind("cluster-a", 3);
         isBound = true;
     }
 
     void beginIncarnation(long number) {
-        store().life().beginIncarnation(number);
+        store().replicas().life().beginIncarnation(number);
         incarnation = number;
     }
 
     void recordControllerEpoch(long epoch) {
-        store().life().recordControllerEpoch(epoch);
+        store().replicas().life().recordControllerEpoch(epoch);
         controllerEpoch = epoch;
     }
 
     void checkpointHighWatermark(long offset) {
         highWatermarks[1] = offset;
-        store().checkpointHighWatermarks(() -> Map.of(PARTITION, offset));
+        store().replicas().checkpointHighWatermarks(() -> Map.of(PARTITION, offset));
         highWatermarks[0] = offset;
     }
 

@@ -60,7 +60,7 @@ class DecompressedMemoryTest {
 
         private static long append(Log log, ExpandingBatch batch) throws IOException {
             final MutableDirectBuffer bytes = batch.build();
-            return log.append(bytes, 0, bytes.capacity(), 0);
+            return log.replica().append(bytes, 0, bytes.capacity(), 0);
         }
 
         private static void rejectsTooMuch(Path directory, Framing framing) throws IOException {
@@ -85,7 +85,7 @@ class DecompressedMemoryTest {
                                 .add(key, 2, value, header)
                                 .add(1, 1, 1, 0));
                 leader.forEachBatch(0, 3, batch -> {
-                    follower.appendReplicated(batch.buffer(), batch.index(), batch.sizeInBytes(), 0);
+                    follower.replica().appendReplicated(batch.buffer(), batch.index(), batch.sizeInBytes(), 0);
                 });
             }
             try (Log log = Log.openSingleWriter(directory.resolve("follower"), CONFIG)) {
@@ -122,7 +122,7 @@ class DecompressedMemoryTest {
                 final List<Log> logs = new ArrayList<>();
                 for (int i = 0; i < 60; i++) {
                     logs.add(store.openLog(new TopicPartition("t", i), new UUID(1, 1), CONFIG, () -> 0));
-                    assertEquals(0, logs.get(i).append(batch, 0, batch.capacity(), 0));
+                    assertEquals(0, logs.get(i).replica().append(batch, 0, batch.capacity(), 0));
                 }
             }
         }

@@ -18,13 +18,13 @@ final class DeletedTopicsFileTest {
         try (Warnings warnings = new Warnings();
                 LogStore store =
                         LogStore.open(directory, LogStoreConfig.builder().build())) {
-            assertEquals(List.of(), store.life().deletedTopics());
-            store.life().recordDeletedTopics(ids);
-            assertEquals(ids, store.life().deletedTopics());
+            assertEquals(List.of(), store.replicas().life().deletedTopics());
+            store.replicas().life().recordDeletedTopics(ids);
+            assertEquals(ids, store.replicas().life().deletedTopics());
 
             Files.writeString(file, Files.readString(file).replace("0002", "0003"));
 
-            assertEquals(List.of(), store.life().deletedTopics());
+            assertEquals(List.of(), store.replicas().life().deletedTopics());
             assertEquals(1, warnings.count("deleted topics is corrupt", file.toString()));
         }
     }

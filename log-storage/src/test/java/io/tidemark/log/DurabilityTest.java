@@ -13,6 +13,7 @@ import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -112,19 +113,19 @@ class DurabilityTest {
             for (int i = 1; i < 20; i++) {
                 assertEquals(i, append(log, 0, value(i)));
             }
-            log.startEpoch(3);
+            log.replica().startEpoch(3);
             assertEquals(1, log.logEndOffset());
             assertEquals(lines(0, 1), records(log, 0));
             fileSystem.heal();
             fileSystem.failNth(Call.WRITE, 2, new IOException("written by more than one call"));
             log.releaseAppends();
             assertEquals(lines(0, 20), records(log, 0));
-            assertEquals(new EpochEnd(0, 20), log.endOffsetForEpoch(2));
+            assertEquals(new EpochEnd(0, 20), log.replica().endOffsetForEpoch(2));
             fileSystem.heal();
             log.holdAppends();
             for (int i = 20; i < 60; i++) {
                 final MutableDirectBuffer next = batch(value(i));
-                assertEquals(i, log.append(next, 0, next.capacity(), 3));
+                assertEquals(i, log.replica().append(next, 0, next.capacity(), 3));
             }
             assertTrue(log.logEndOffset() > 20 && log.logEndOffset() < 60, "end=" + log.logEndOffset());
             log.releaseAppends();

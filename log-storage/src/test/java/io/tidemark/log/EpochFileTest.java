@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -78,12 +79,12 @@ class EpochFileTest {
                     final Log log = openLog(store);
                     final String what = "content=" + i / 2 + ", clean=" + i % 2 + ", start=" + start;
                     assertEquals(45, log.logEndOffset(), what);
-                    assertEquals(4, log.latestEpoch(), what);
+                    assertEquals(4, log.replica().latestEpoch(), what);
                     // The records of epoch 0 were deleted, though their segment is still there.
-                    assertEquals(new EpochEnd(Log.NO_EPOCH, 15), log.endOffsetForEpoch(0), what);
-                    assertEquals(new EpochEnd(1, 20), log.endOffsetForEpoch(1), what);
-                    assertEquals(new EpochEnd(3, 40), log.endOffsetForEpoch(3), what);
-                    assertEquals(new EpochEnd(4, 45), log.endOffsetForEpoch(9), what);
+                    assertEquals(new EpochEnd(Log.NO_EPOCH, 15), log.replica().endOffsetForEpoch(0), what);
+                    assertEquals(new EpochEnd(1, 20), log.replica().endOffsetForEpoch(1), what);
+                    assertEquals(new EpochEnd(3, 40), log.replica().endOffsetForEpoch(3), what);
+                    assertEquals(new EpochEnd(4, 45), log.replica().endOffsetForEpoch(9), what);
                     assertEquals(15, log.logStartOffset(), what);
                     assertEquals(30, TestBatches.records(log, 15).size(), what);
                 }
@@ -119,8 +120,8 @@ class EpochFileTest {
         rebooted.reboot("boot-2");
         try (LogStore store = CrashScript.open(disk.resolve("lost"), rebooted)) {
             final Log log = store.openReplica(CrashScript.PARTITION, CrashScript.TOPIC, SMALL, () -> 0);
-            assertEquals(new EpochEnd(1, 6), log.endOffsetForEpoch(1));
-            assertEquals(new EpochEnd(2, 7), log.endOffsetForEpoch(2));
+            assertEquals(new EpochEnd(1, 6), log.replica().endOffsetForEpoch(1));
+            assertEquals(new EpochEnd(2, 7), log.replica().endOffsetForEpoch(2));
         }
     }
 
@@ -156,7 +157,7 @@ class EpochFileTest {
             stalled.release();
             maintenance.join();
             assertNull(failure.get());
-            assertEquals(new EpochEnd(1, 20), log.endOffsetForEpoch(1));
+            assertEquals(new EpochEnd(1, 20), log.replica().endOffsetForEpoch(1));
         }
     }
 }

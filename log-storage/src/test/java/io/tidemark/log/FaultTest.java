@@ -189,7 +189,7 @@ class FaultTest {
             assertThrows(StorageException.class, log::flush);
             assertThrows(StorageException.class, () -> log.truncateTo(0));
             assertThrows(StorageException.class, () -> log.truncateFullyAndStartAt(0));
-            assertThrows(StorageException.class, () -> log.startEpoch(4));
+            assertThrows(StorageException.class, () -> log.replica().startEpoch(4));
             assertThrows(StorageException.class, () -> TestBatches.append(log, 0, "b"));
             assertEquals(0, log.flushedOffset());
             // Stored records remain readable.
@@ -208,17 +208,17 @@ class FaultTest {
         final Path data = directory.resolve("data");
         final List<String> lines;
         try (LogStore store = CrashScript.open(data, fileSystem)) {
-            store.life().beginIncarnation(3);
+            store.replicas().life().beginIncarnation(3);
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
             for (int i = 0; i < 30; i++) {
                 TestBatches.append(log, 0, "value-" + i + "z".repeat(400));
             }
             log.flush();
             store.maintain();
-            store.checkpointHighWatermarks(() -> Map.of(CrashScript.PARTITION, 30L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(CrashScript.PARTITION, 30L));
             TestBatches.append(log, 0, "value-30");
             fileSystem.fillDisk();
-            log.startEpoch(1);
+            log.replica().startEpoch(1);
             assertThrows(DiskFullException.class, () -> {
                 for (int i = 0; i < 30; i++) {
                     TestBatches.append(log, 1, "more-" + i + "z".repeat(400));
@@ -230,8 +230,8 @@ class FaultTest {
             final List<Executable> rejected = List.of(
                     () -> log.deleteRecordsBefore(2),
                     () -> log.truncateTo(25),
-                    () -> store.checkpointHighWatermarks(() -> Map.of(CrashScript.PARTITION, 31L)),
-                    () -> store.life().recordControllerEpoch(5));
+                    () -> store.replicas().checkpointHighWatermarks(() -> Map.of(CrashScript.PARTITION, 31L)),
+                    () -> store.replicas().life().recordControllerEpoch(5));
             for (final Executable each : rejected) {
                 assertThrows(DiskFullException.class, each);
             }
@@ -255,7 +255,7 @@ class FaultTest {
         }
         try (LogStore store = CrashScript.open(data, fileSystem)) {
             assertTrue(store.wasCleanlyStopped());
-            assertEquals(3, store.life().beginIncarnation(4));
+            assertEquals(3, store.replicas().life().beginIncarnation(4));
             final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, SMALL);
             assertEquals(lines, CrashCheck.checkedLines(log, "reopened"));
         }

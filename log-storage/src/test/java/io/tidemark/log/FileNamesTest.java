@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.log.replica.shared.FileNames;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +38,7 @@ class FileNamesTest {
         assumeFalse(disk.isWindows(), "Windows ignores the case of names");
         for (int run = 0; run < 2; run++) {
             try (LogStore store = open()) {
-                assertEquals(FileNames.CASE_SENSITIVE, store.fileNames());
+                assertEquals(FileNames.CASE_SENSITIVE, store.replicas().fileNames());
                 assertEquals(run, store.openLog(LOWER, ID, CONFIG).append(null, new byte[1]));
                 assertEquals(run, store.openLog(UPPER, ID, CONFIG).append(null, new byte[1]));
             }
@@ -57,7 +58,7 @@ class FileNamesTest {
                 assertTrue(message.contains("differs in case only") && message.contains("existing=orders-0"), message);
                 assertEquals(Optional.empty(), store.topicIdOf(UPPER));
                 assertFalse(store.delete(UPPER, ID));
-                assertFalse(store.quarantine(UPPER, ID, false));
+                assertFalse(store.replicas().quarantine(UPPER, ID, false));
             }
         }
         try (LogStore store = open()) {
@@ -120,7 +121,7 @@ class FileNamesTest {
     void shouldRejectADeviceNameOnWindows() {
         disk.enforceWindowsRules();
         try (LogStore store = open()) {
-            assertEquals(FileNames.WINDOWS, store.fileNames());
+            assertEquals(FileNames.WINDOWS, store.replicas().fileNames());
             final TopicPartition device = new TopicPartition("Aux.events", 0);
             final String message = assertThrows(StorageException.class, () -> store.openLog(device, ID, CONFIG))
                     .getMessage();

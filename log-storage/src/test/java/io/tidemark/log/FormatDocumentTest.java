@@ -64,10 +64,10 @@ class FormatDocumentTest {
                 .indexIntervalBytes(500)
                 .build();
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
-            directoryId = store.life().identity().directoryId();
-            store.life().bind("cluster-a", 3);
-            store.life().beginIncarnation(6);
-            store.life().recordControllerEpoch(8);
+            directoryId = store.replicas().life().identity().directoryId();
+            store.replicas().life().bind("cluster-a", 3);
+            store.replicas().life().beginIncarnation(6);
+            store.replicas().life().recordControllerEpoch(8);
             final Log log = store.openLog(ORDERS, TOPIC, config);
             int epoch = -1;
             int number = 0;
@@ -82,7 +82,7 @@ class FormatDocumentTest {
             end = log.logEndOffset();
             producers.leave(log, end);
             log.deleteRecordsBefore(3);
-            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 17L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 17L));
             expected = linesOf(log);
         }
     }

@@ -74,7 +74,7 @@ class FrequentFlushTest {
                 final String value = (i + ",").repeat(random.nextInt(1 << random.nextInt(11)));
                 final long timestamp = i;
                 final MutableDirectBuffer batch = TestBatches.batch(record -> timestamp, value);
-                log.append(batch, 0, batch.capacity(), 0);
+                log.replica().append(batch, 0, batch.capacity(), 0);
                 assertEquals(timestamp, log.maxTimestamp(), "seed=1");
                 expected.add(i + "@0=" + value);
                 if (random.nextInt(12) == 0) {

@@ -259,7 +259,7 @@ final class FullSpaceRun implements AutoCloseable {
         batch.append(nowMs(), ByteBuffer.allocate(Integer.BYTES).putInt(key).array(), valueOf(offset, length));
         final int size = isTransactional ? batch.build(1, (short) 0, sequence) : batch.build(-1, (short) -1, -1);
         try {
-            assertEquals(offset, log.append(batch.buffer(), 0, size, 0));
+            assertEquals(offset, log.replica().append(batch.buffer(), 0, size, 0));
         } catch (final DiskFullException e) {
             rejection = e;
             return false;
@@ -275,7 +275,7 @@ final class FullSpaceRun implements AutoCloseable {
             final boolean commits = random.nextBoolean();
             batch.reset();
             new TransactionMarker(1, (short) 0, commits, transactions++, openFrom).build(batch, nowMs());
-            log.append(batch.buffer(), 0, batch.length(), 0);
+            log.replica().append(batch.buffer(), 0, batch.length(), 0);
             for (int i = (int) openFrom; i < written.size() && !commits; i++) {
                 written.set(i, new Written(NONE, 0, 0, false));
             }

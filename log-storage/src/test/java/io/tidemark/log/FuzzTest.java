@@ -100,7 +100,7 @@ class FuzzTest {
                 assertBounded(() -> walk(view, buffer), "seed=" + SEED + ", run=" + run);
                 final long end = log.logEndOffset();
                 try {
-                    log.append(buffer, 0, bad.length, 0);
+                    log.replica().append(buffer, 0, bad.length, 0);
                     accepted++;
                 } catch (final InvalidBatchException e) {
                     rejected++;
@@ -199,12 +199,13 @@ class FuzzTest {
         try (Log log = Log.openSingleWriter(good, SMALL)) {
             int number = 0;
             for (final MutableDirectBuffer batch : AllKinds.ours(3)) {
-                log.append(batch, 0, batch.capacity(), number++ / 8);
+                log.replica().append(batch, 0, batch.capacity(), number++ / 8);
             }
             all = KafkaLogs.lines(log);
             log.deleteRecordsBefore(4);
             kept = KafkaLogs.lines(log);
-            log.producers()
+            log.replica()
+                    .producers()
                     .scheduleSnapshot(log.logEndOffset(), table -> table.onBatch(77, (short) 0, 2, 50, 51, 1000));
         }
         assertTrue(kept.size() < all.size());
@@ -292,10 +293,10 @@ class FuzzTest {
     private static List<String> opened(Path store, boolean isPlaceKnown, String what) {
         try (Log log = Log.openSingleWriter(store, SMALL)) {
             for (int epoch = -1; epoch < 5; epoch++) {
-                log.endOffsetForEpoch(epoch);
+                log.replica().endOffsetForEpoch(epoch);
             }
             log.offsetForTimestamp(1_700_000_020_000L);
-            log.producers().replay((ProducerBatches)
+            log.replica().producers().replay((ProducerBatches)
                     (producerId, epoch, baseSequence, baseOffset, nextOffset, timestamp) -> {});
             return KafkaLogs.lines(log);
         } catch (final StorageException e) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.replica.BrokerLife;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,7 +79,7 @@ class GoldenDirectoryTest {
         try (Log log = Log.openSingleWriter(store, SMALL)) {
             int number = 0;
             for (final MutableDirectBuffer batch : AllKinds.ours(ROUNDS, codecs)) {
-                log.append(batch, 0, batch.capacity(), number++ / 8);
+                log.replica().append(batch, 0, batch.capacity(), number++ / 8);
             }
         }
     }
@@ -138,9 +139,9 @@ class GoldenDirectoryTest {
         final FaultyFileSystem disk = new FaultyFileSystem(1);
         try (LogStore store = LogStore.open(
                 data, LogStoreConfig.defaults(), disk, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
-            store.life().bind("cluster-a", 3);
-            store.life().beginIncarnation(4);
-            store.life().recordControllerEpoch(6);
+            store.replicas().life().bind("cluster-a", 3);
+            store.replicas().life().beginIncarnation(4);
+            store.replicas().life().recordControllerEpoch(6);
             final Log log = store.openLog(ORDERS, new UUID(11, 12), SMALL);
             final ProducerTable producers = new ProducerTable();
             final BatchBuilder builder = new BatchBuilder(1000);
@@ -158,7 +159,7 @@ class GoldenDirectoryTest {
                 store.maintain();
             }
             log.deleteRecordsBefore(7);
-            store.checkpointHighWatermarks(() -> Map.of(ORDERS, log.logEndOffset() - 2));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, log.logEndOffset() - 2));
             producers.leave(log, log.logEndOffset());
         }
     }
@@ -166,17 +167,18 @@ class GoldenDirectoryTest {
     private static List<String> describedWhole(Path data) {
         final List<String> lines = new ArrayList<>();
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
-            final StoreLife life = store.life();
+            final BrokerLife life = store.replicas().life();
             lines.add("clean " + store.wasCleanlyStopped() + ", " + life.identity());
             lines.add("incarnation " + life.previousIncarnation() + ", intact since " + life.intactSince()
                     + ", stored since " + life.storedSince() + ", controller epoch " + life.highestControllerEpoch());
             for (final TopicPartition partition : store.existing()) {
                 final UUID topic = store.topicIdOf(partition).orElseThrow();
                 final Log log = store.openLog(partition, topic, SMALL);
-                lines.add(log + " of " + topic + ", high watermark " + store.checkpointedHighWatermark(partition)
-                        + ", forced to " + log.flushedOffset() + ", " + log.recoveryReport());
+                lines.add(log + " of " + topic + ", high watermark "
+                        + store.replicas().checkpointedHighWatermark(partition) + ", forced to " + log.flushedOffset()
+                        + ", " + log.recoveryReport());
                 final ProducerTable producers = new ProducerTable();
-                lines.add("producers read from " + log.producers().replay(producers));
+                lines.add("producers read from " + log.replica().producers().replay(producers));
                 lines.addAll(producers.lines());
                 lines.addAll(described(log));
             }

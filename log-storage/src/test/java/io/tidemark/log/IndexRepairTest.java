@@ -48,7 +48,7 @@ class IndexRepairTest {
             for (int i = 0; i < 80; i++) {
                 final BatchBuilder batch =
                         TimestampLookupTest.timed(Compression.NONE, 20, 2L * i + random.nextInt(60), i);
-                log.append(batch.buffer(), 0, batch.length(), i / 20);
+                log.replica().append(batch.buffer(), 0, batch.length(), i / 20);
             }
             records = TestBatches.records(log, 0);
             byTime = byTime(log);
@@ -196,7 +196,7 @@ class IndexRepairTest {
         try (Log log = Log.openSingleWriter(other, SMALL)) {
             for (int i = 0; i < 80; i++) {
                 final BatchBuilder batch = TimestampLookupTest.timed(Compression.NONE, 20, 100L - i, 200L - i);
-                log.append(batch.buffer(), 0, batch.length(), i / 20);
+                log.replica().append(batch.buffer(), 0, batch.length(), i / 20);
             }
         }
         final Path stale = directory.resolve("stale");

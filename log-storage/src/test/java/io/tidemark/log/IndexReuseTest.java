@@ -88,7 +88,7 @@ class IndexReuseTest {
         for (int i = 0; i < APPENDS && !isStopped.get(); i++) {
             final long offset = log.logEndOffset();
             final var batch = TestBatches.batch(record -> offset * MS_PER_OFFSET, Long.toString(offset));
-            log.append(batch, 0, batch.capacity(), 0);
+            log.replica().append(batch, 0, batch.capacity(), 0);
             if (random.nextInt(5000) == 0) {
                 log.truncateTo(Math.max(log.logStartOffset(), offset - random.nextInt(8000)));
             }

@@ -247,7 +247,7 @@ class InjectedErrorTest {
     void shouldCallALateListenerOnceFromMaintain() {
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             final AtomicInteger calls = new AtomicInteger();
-            log.suspect(new InternalError("injected"));
+            log.replica().suspect(new InternalError("injected"));
             log.onFailure(failure -> calls.incrementAndGet());
 
             log.maintain();

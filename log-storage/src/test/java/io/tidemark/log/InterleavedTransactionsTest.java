@@ -92,7 +92,7 @@ class InterleavedTransactionsTest {
     }
 
     private long append(Log log) {
-        long offset = log.append(builder.buffer(), 0, builder.length(), 0);
+        long offset = log.replica().append(builder.buffer(), 0, builder.length(), 0);
         MutableDirectBuffer bytes = Buffers.wrap(new byte[builder.length()]);
         bytes.putBytes(0, builder.buffer(), 0, builder.length());
         bytes.putLong(0, offset, ByteOrder.BIG_ENDIAN);

@@ -54,7 +54,7 @@ class KafkaDirectoryTest {
 
     private static void appendAll(Log log, int epoch) {
         for (final MutableDirectBuffer batch : AllKinds.ours(ROUNDS)) {
-            log.append(batch, 0, batch.capacity(), epoch);
+            log.replica().append(batch, 0, batch.capacity(), epoch);
         }
     }
 
@@ -62,7 +62,8 @@ class KafkaDirectoryTest {
         final List<String> lines = KafkaLogs.lines(log);
         lines.add(0, "from " + log.logStartOffset() + " to " + log.logEndOffset());
         if (lines.size() > 1) {
-            lines.addAll(KafkaLogs.epochEnds(log, epochOf(lines.get(1)), log.latestEpoch()));
+            lines.addAll(KafkaLogs.epochEnds(
+                    log, epochOf(lines.get(1)), log.replica().latestEpoch()));
         }
         lines.addAll(KafkaLogs.foundByTime(log, times));
         return lines;
@@ -208,7 +209,7 @@ class KafkaDirectoryTest {
             Files.writeString(partition.resolve("partition.metadata"), "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ");
             try (Log log = Log.openSingleWriter(store, CONFIG)) {
                 assertEquals(expected, KafkaLogs.lines(log));
-                assertEquals(2, log.latestEpoch());
+                assertEquals(2, log.replica().latestEpoch());
                 assertEquals(byTime, KafkaLogs.foundByTime(log, times), type);
                 appendAll(log, 3);
             }
@@ -274,7 +275,7 @@ class KafkaDirectoryTest {
     private static void change(Log log, int epoch, Random random) {
         log.truncateTo(between(log.logStartOffset(), log.logEndOffset(), random));
         for (final MutableDirectBuffer batch : AllKinds.ours(1 + random.nextInt(ROUNDS))) {
-            log.append(batch, 0, batch.capacity(), epoch);
+            log.replica().append(batch, 0, batch.capacity(), epoch);
         }
         log.maintain();
         log.deleteRecordsBefore(between(log.logStartOffset(), log.logEndOffset(), random));

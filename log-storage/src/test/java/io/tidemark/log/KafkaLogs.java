@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.replica.shared.EpochEnd;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -190,7 +191,7 @@ final class KafkaLogs implements AutoCloseable {
     /** The same of ours. */
     static List<String> epochEnds(Log log, int from, int to) {
         return IntStream.rangeClosed(from, to)
-                .mapToObj(epoch -> "epoch " + epoch + " ends " + log.endOffsetForEpoch(epoch))
+                .mapToObj(epoch -> "epoch " + epoch + " ends " + log.replica().endOffsetForEpoch(epoch))
                 .toList();
     }
 

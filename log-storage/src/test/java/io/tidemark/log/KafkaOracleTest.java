@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.replica.shared.EpochEnd;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -206,7 +207,7 @@ class KafkaOracleTest {
         Files.writeString(partition.resolve("partition.metadata"), "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ");
         try (Log log = Log.openSingleWriter(directory, ONE_MEBIBYTE)) {
             assertEquals(expected, records(log, 0));
-            assertEquals(new EpochEnd(1, 28_000), log.endOffsetForEpoch(1));
+            assertEquals(new EpochEnd(1, 28_000), log.replica().endOffsetForEpoch(1));
             append(log, 5, "ours");
             expected.add("40000@5=ours");
         }
@@ -237,7 +238,7 @@ class KafkaOracleTest {
         }
         final List<String> expected;
         try (Log log = Log.openSingleWriter(directory.resolve("ours"), ONE_MEBIBYTE)) {
-            log.append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), 0);
+            log.replica().append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), 0);
             expected = KafkaLogs.lines(log);
         }
         assertEquals(27, expected.size());

@@ -38,8 +38,8 @@ class KilledReplicasTest {
     @BeforeEach
     void fillAndKill() {
         store = open("data", disk);
-        store.life().bind("cluster", 1);
-        store.life().beginIncarnation(1);
+        store.replicas().life().bind("cluster", 1);
+        store.replicas().life().beginIncarnation(1);
         for (int i = 0; i < LOGS; i++) {
             replica(store, i).append(new byte[100]);
         }
@@ -54,7 +54,7 @@ class KilledReplicasTest {
     private void restart() {
         kill();
         store = open("data", disk);
-        store.life().lostLogs();
+        store.replicas().life().lostLogs();
     }
 
     private LogStore open(String name, FaultyFileSystem files) {
@@ -162,6 +162,7 @@ class KilledReplicasTest {
         Files.write(root.resolve("data/t-3").resolve(LogFile.SEGMENT.nameAt(0)), new byte[0]);
         recoverAll();
 
-        assertEquals(List.of(new TopicPartition("t", 3)), store.life().lostLogs());
+        assertEquals(
+                List.of(new TopicPartition("t", 3)), store.replicas().life().lostLogs());
     }
 }

@@ -96,10 +96,10 @@ class LargeBatchTest {
             disk.fillDisk();
             // The part that is not written would read correctly from a sparse file.
             assertThrows(DiskFullException.class, () -> append(log, 0, "\0".repeat(100_000)));
-            assertFalse(log.retryAllocation());
+            assertFalse(log.replica().retryAllocation());
             disk.heal();
             assertEquals(1, recordsAfterKill("rejected").size());
-            assertTrue(log.retryAllocation());
+            assertTrue(log.replica().retryAllocation());
             assertEquals(1, append(log, 0, "a"));
             assertEquals(2, append(log, 0, LARGE));
             assertEquals(records(log, 0), recordsAfterKill("resumed"));
@@ -163,7 +163,7 @@ class LargeBatchTest {
                 final MutableDirectBuffer batch = TestBatches.batch(value);
                 final MutableDirectBuffer source = sources.get(random.nextInt(2));
                 source.putBytes(i, batch.byteArray());
-                log.append(source, i, batch.capacity(), 3);
+                log.replica().append(source, i, batch.capacity(), 3);
                 assertEquals(batch, Buffers.wrap(source, i, batch.capacity()));
                 expected.add(i + "@3=" + value);
             }

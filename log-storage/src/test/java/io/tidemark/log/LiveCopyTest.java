@@ -106,7 +106,7 @@ class LiveCopyTest {
     private void append(String key, String value) {
         final BatchBuilder batch = new BatchBuilder(1024);
         batch.append(0, key.getBytes(UTF_8), value == null ? null : value.getBytes(UTF_8));
-        log.append(batch.buffer(), 0, batch.build(-1, (short) -1, -1), 0);
+        log.replica().append(batch.buffer(), 0, batch.build(-1, (short) -1, -1), 0);
         appended.add(value == null ? key : key + "=" + value);
     }
 

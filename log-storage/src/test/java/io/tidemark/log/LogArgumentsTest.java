@@ -53,7 +53,7 @@ class LogArgumentsTest {
                     () -> store.reconfigure(PARTITION, null),
                     () -> LogConfig.builder().durability(null).build(),
                     () -> store.delete(PARTITION, null),
-                    () -> store.saveReplicaMetadata(PARTITION, ID, null),
+                    () -> store.replicas().saveReplicaMetadata(PARTITION, ID, null),
                     () -> store.recoverAll(config, Runnable::run, null));
             final Log log = store.openLog(PARTITION, ID, config);
             store.changeRetention(PARTITION, FOREVER, Long.MAX_VALUE);

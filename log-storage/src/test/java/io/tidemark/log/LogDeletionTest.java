@@ -76,7 +76,7 @@ class LogDeletionTest {
             final Log old = store.openLog(ORDERS, OLD, SMALL);
             fill(old, 30);
             store.maintain();
-            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 20L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 20L));
             final LogSlice slice = new LogSlice();
             assertTrue(old.read(0, 100, Long.MAX_VALUE, slice));
             final long before = slice.buffer().getLong(slice.index());
@@ -89,7 +89,7 @@ class LogDeletionTest {
             assertThrows(RuntimeException.class, () -> old.read(29, 100, Long.MAX_VALUE, new LogSlice()));
             final Log log = store.openLog(ORDERS, NEW, SMALL);
             assertEquals(0, log.logEndOffset());
-            assertEquals(0, store.checkpointedHighWatermark(ORDERS));
+            assertEquals(0, store.replicas().checkpointedHighWatermark(ORDERS));
             fill(log, 30);
             store.maintain();
             // On Windows a slice is a copy, and keeps no file.
@@ -190,13 +190,13 @@ class LogDeletionTest {
     void shouldSetAStrayAsideAndDeleteItByItsTopicIdLater() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
             fill(store.openLog(ORDERS, OLD, SMALL), 3);
-            assertTrue(store.quarantine(ORDERS, OLD, false));
-            assertFalse(store.quarantine(ORDERS, OLD, false));
+            assertTrue(store.replicas().quarantine(ORDERS, OLD, false));
+            assertFalse(store.replicas().quarantine(ORDERS, OLD, false));
             assertEquals(List.of(), store.existing());
-            assertEquals(0, store.deleteStrays(Set.of(NEW)));
+            assertEquals(0, store.replicas().deleteStrays(Set.of(NEW)));
             store.maintain();
             assertTrue(directories(disk).get(0).endsWith("-stray"), () -> "files: " + disk);
-            assertEquals(1, store.deleteStrays(Set.of(NEW, OLD)));
+            assertEquals(1, store.replicas().deleteStrays(Set.of(NEW, OLD)));
             store.maintain();
             assertEquals(List.of(), directories(disk));
         }
@@ -207,13 +207,13 @@ class LogDeletionTest {
     void shouldKeepOneOfTheCorruptLogsThatAreFetchedAgain() throws IOException {
         try (LogStore store = open(disk, new FaultyFileSystem())) {
             fill(store.openLog(ORDERS, OLD, SMALL), 1);
-            assertTrue(store.quarantine(ORDERS, OLD, false));
+            assertTrue(store.replicas().quarantine(ORDERS, OLD, false));
             final List<String> kept = new ArrayList<>();
             for (final int records : new int[] {40, 3, 60}) {
                 final Log log = store.openLog(ORDERS, OLD, SMALL);
                 fill(log, records);
                 log.flush();
-                assertTrue(store.quarantine(ORDERS, OLD, true));
+                assertTrue(store.replicas().quarantine(ORDERS, OLD, true));
                 store.maintain();
                 assertEquals(0, store.pendingRemovals());
                 final List<String> quarantined = directories(disk).stream()
@@ -225,7 +225,7 @@ class LogDeletionTest {
             assertEquals(kept.get(0), kept.get(1));
             assertNotEquals(kept.get(1), kept.get(2));
             assertEquals(2, directories(disk).size());
-            assertEquals(2, store.deleteStrays(Set.of(OLD)));
+            assertEquals(2, store.replicas().deleteStrays(Set.of(OLD)));
         }
     }
 
@@ -318,7 +318,7 @@ class LogDeletionTest {
         fill(store.openLog(ORDERS, OLD, SMALL), 30);
         store.maintain();
         store.maintain();
-        store.checkpointHighWatermarks(() -> Map.of(ORDERS, 30L));
+        store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 30L));
         assertTrue(Files.readString(disk.resolve("recovery-point-offset-checkpoint"))
                 .contains("orders 0 "));
         assertTrue(store.delete(ORDERS, OLD));
@@ -329,7 +329,7 @@ class LogDeletionTest {
                 Files.readString(disk.resolve("replication-offset-checkpoint")).contains("orders 0"));
         store.abandon();
         try (LogStore again = open(disk, new FaultyFileSystem())) {
-            assertEquals(0, again.checkpointedHighWatermark(ORDERS));
+            assertEquals(0, again.replicas().checkpointedHighWatermark(ORDERS));
         }
     }
 

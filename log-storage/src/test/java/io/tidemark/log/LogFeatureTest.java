@@ -16,6 +16,7 @@ import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.io.fake.MemoryObjectStore;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.replica.shared.ProducerHandler;
 import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -87,7 +88,7 @@ class LogFeatureTest {
     }
 
     private static long append(Log log, MutableDirectBuffer batch) {
-        return log.append(batch, 0, batch.capacity(), 0);
+        return log.replica().append(batch, 0, batch.capacity(), 0);
     }
 
     /** Checks the list, and the result of the call with which releases 0.2 to 0.4 read the file. */
@@ -145,7 +146,7 @@ class LogFeatureTest {
             append(log, records(7, false));
             append(log, records(8, true));
             append(log, marker(8));
-            log.producers().replay(new Table());
+            log.replica().producers().replay(new Table());
         }
         assertListed(data, "");
         assertEquals(Set.of(), StoreLife.prepareDowngrade(data, "0.9"));
@@ -164,7 +165,7 @@ class LogFeatureTest {
             disk.failAll(Call.WRITE, file -> file.toString().contains("tidemark.properties"), noSpace());
             assertThrows(DiskFullException.class, () -> append.accept(log));
             assertEquals(1, log.logEndOffset());
-            assertEquals(Set.of(), store.life().features());
+            assertEquals(Set.of(), store.replicas().life().features());
 
             disk.heal();
             append.accept(log);
@@ -175,9 +176,9 @@ class LogFeatureTest {
             assertEquals(fsyncs, disk.calls(Call.FORCE));
         }
         try (LogStore store = openStore()) {
-            store.life().beginIncarnation(1);
-            store.life().recordControllerEpoch(1);
-            store.life().recordLoss(PARTITION);
+            store.replicas().life().beginIncarnation(1);
+            store.replicas().life().recordControllerEpoch(1);
+            store.replicas().life().recordLoss(PARTITION);
         }
         assertListed(data, "transactions");
     }
@@ -194,12 +195,12 @@ class LogFeatureTest {
                 Warnings warnings = new Warnings()) {
             final Log log = openLog(store);
             disk.failAll(Call.WRITE, file -> file.toString().contains("tidemark.properties"), noSpace());
-            log.producers().replay(new Table());
+            log.replica().producers().replay(new Table());
             assertEquals(1, warnings.count("not yet protected", "restart"));
             disk.heal();
         }
         try (LogStore store = openStore()) {
-            openLog(store).producers().replay(new Table());
+            openLog(store).replica().producers().replay(new Table());
             assertListed(data, "transactions");
         }
     }
@@ -287,7 +288,7 @@ class LogFeatureTest {
         Log.backup(data.resolve("orders-0"), root.resolve("both"));
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             final Log plain = store.openShared("plain", LogConfig.defaults());
-            assertEquals(Set.of(ARCHIVE), store.life().features());
+            assertEquals(Set.of(ARCHIVE), store.replicas().life().features());
             plain.backup(root.resolve("plain"));
             plain.backup(root.resolve("both"));
         }
@@ -316,7 +317,7 @@ class LogFeatureTest {
             append(log, marker(PRODUCER + 1));
             append(log, records(PRODUCER, true));
             log.deleteRecordsBefore(1);
-            log.producers().scheduleSnapshot(5, into -> {
+            log.replica().producers().scheduleSnapshot(5, into -> {
                 into.onBatch(7, (short) 0, 0, 0, 1, 1);
                 into.onBatch(remembered, (short) 0, 0, 4, 5, 1);
                 if (kind.equals("late")) {
@@ -329,11 +330,11 @@ class LogFeatureTest {
             try (LogStore store = openStore()) {
                 final Log log = openLog(store);
                 final Table table = new Table();
-                assertEquals(expectedFrom, log.producers().replay(table));
+                assertEquals(expectedFrom, log.replica().producers().replay(table));
                 assertEquals(2, table.open.remove(PRODUCER));
                 assertNull(table.open.get(PRODUCER + 1));
                 assertEquals(List.of(7L, remembered), table.batches);
-                log.producers().scheduleSnapshot(5, into -> {
+                log.replica().producers().scheduleSnapshot(5, into -> {
                     into.onTransactionalBatch(PRODUCER, (short) 0, 2, 1);
                     table.batches.forEach(id -> into.onBatch(id, (short) 0, 0, 0, 1, 1));
                 });

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -163,7 +164,7 @@ class LogModelTest {
         final long from = model.isEmpty() ? end() : model.get(first).baseOffset();
         assertEquals(expected, TestBatches.records(log, from), what);
         final int asked = random.nextInt(epoch + 2);
-        assertEquals(endOf(asked), log.endOffsetForEpoch(asked), what);
+        assertEquals(endOf(asked), log.replica().endOffsetForEpoch(asked), what);
         try (LogSlice slice = new LogSlice()) {
             final long limit = startOffset + random.nextLong(end() - startOffset + 1);
             final boolean isRead = log.read(startOffset, Integer.MAX_VALUE, limit, slice);

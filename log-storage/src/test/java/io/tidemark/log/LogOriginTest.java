@@ -238,7 +238,7 @@ class LogOriginTest {
                 root.resolve("data"),
                 SMALL.toBuilder().cleanupPolicy(CleanupPolicy.COMPACT).build())) {
             final byte[] empty = LostBatch.encodeEmpty(0, 5, 0);
-            log.appendReplicated(Buffers.wrap(empty), 0, empty.length, 0);
+            log.replica().appendReplicated(Buffers.wrap(empty), 0, empty.length, 0);
             append(log, 1);
             run("cp -r data copy");
         }

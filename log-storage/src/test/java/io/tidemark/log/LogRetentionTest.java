@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -181,7 +182,7 @@ class LogRetentionTest {
             for (int i = 0; i < 70; i++) {
                 final BatchBuilder builder = new BatchBuilder(1000);
                 builder.append(timestamps[i % timestamps.length], null, new byte[100]);
-                log.append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), 0);
+                log.replica().append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), 0);
             }
             store.maintain();
             time.pass(Duration.ofMinutes(59));
@@ -228,8 +229,8 @@ class LogRetentionTest {
         appendMany(log, 100);
         assertEquals(52, log.deleteRecordsBefore(52));
         assertEquals(52, log.logStartOffset());
-        assertEquals(2, log.endOffsetForEpoch(2).epoch());
-        assertEquals(new EpochEnd(Log.NO_EPOCH, 52), log.endOffsetForEpoch(1));
+        assertEquals(2, log.replica().endOffsetForEpoch(2).epoch());
+        assertEquals(new EpochEnd(Log.NO_EPOCH, 52), log.replica().endOffsetForEpoch(1));
         assertThrows(OffsetOutOfRangeException.class, () -> log.read(51, 100, Long.MAX_VALUE, new LogSlice()));
         assertEquals(48, records(log, 52).size());
         store.maintain();
@@ -244,7 +245,7 @@ class LogRetentionTest {
                 final Log reopened = openLog(again, small().build());
                 assertEquals(52, reopened.logStartOffset());
                 assertTrue(reopened.logEndOffset() >= 52);
-                assertEquals(2, reopened.endOffsetForEpoch(2).epoch());
+                assertEquals(2, reopened.replica().endOffsetForEpoch(2).epoch());
                 assertTrue(records(reopened, 52).get(0).startsWith("52@2="));
                 assertEquals(70, reopened.truncateTo(70));
                 assertEquals(60, reopened.deleteRecordsBefore(60));
@@ -274,7 +275,7 @@ class LogRetentionTest {
             final Log log = openLog(store, small().build());
             assertEquals(40, log.logStartOffset());
             assertEquals(40, log.logEndOffset());
-            assertEquals(Log.NO_EPOCH, log.latestEpoch());
+            assertEquals(Log.NO_EPOCH, log.replica().latestEpoch());
             assertEquals(40, append(log, 5, "next"));
         }
     }

@@ -190,7 +190,7 @@ class LogRuntimeTest {
                     heard.incrementAndGet();
                     released.join();
                 });
-                each.suspect(new InternalError("injected"));
+                each.replica().suspect(new InternalError("injected"));
             }
             await("eight failures", () -> heard.get() >= 8);
             log.append(new byte[10]);

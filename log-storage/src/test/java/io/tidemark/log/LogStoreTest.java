@@ -10,6 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.log.replica.BrokerLife;
+import io.tidemark.log.replica.shared.StorageIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -49,21 +51,23 @@ class LogStoreTest {
     void shouldRejectTheDirectoryOfAnotherBroker() throws IOException {
         final UUID directoryId;
         try (LogStore store = open()) {
-            assertEquals(Optional.empty(), store.life().identity().clusterId());
-            directoryId = store.life().identity().directoryId();
-            store.life().bind("cluster-a", 3);
-            assertThrows(IllegalArgumentException.class, () -> store.life().bind(" ", 3));
+            assertEquals(Optional.empty(), store.replicas().life().identity().clusterId());
+            directoryId = store.replicas().life().identity().directoryId();
+            store.replicas().life().bind("cluster-a", 3);
+            assertThrows(
+                    IllegalArgumentException.class,
+                    () -> store.replicas().life().bind(" ", 3));
         }
         try (LogStore store = open()) {
             assertEquals(
                     new StorageIdentity(Optional.of("cluster-a"), OptionalInt.of(3), directoryId),
-                    store.life().identity());
-            store.life().bind("cluster-a", 3);
-            final StorageException other =
-                    assertThrows(StorageException.class, () -> store.life().bind("cluster-b", 3));
+                    store.replicas().life().identity());
+            store.replicas().life().bind("cluster-a", 3);
+            final StorageException other = assertThrows(
+                    StorageException.class, () -> store.replicas().life().bind("cluster-b", 3));
             assertTrue(String.valueOf(other.getMessage()).contains("cluster-a"), other.getMessage());
             assertTrue(String.valueOf(other.getMessage()).contains("cluster-b"), other.getMessage());
-            assertThrows(StorageException.class, () -> store.life().bind("cluster-a", 4));
+            assertThrows(StorageException.class, () -> store.replicas().life().bind("cluster-a", 4));
         }
         assertTrue(Files.readString(directory.resolve("meta.properties")).contains("node.id=3\n"));
     }
@@ -84,20 +88,21 @@ class LogStoreTest {
     void shouldReportSinceWhenNothingCanHaveBeenLost() throws IOException {
         final FaultyFileSystem first = new FaultyFileSystem();
         final LogStore killed = open(first);
-        assertEquals(StoreLife.NO_INCARNATION, killed.life().previousIncarnation());
-        assertEquals(5, killed.life().beginIncarnation(5));
-        assertThrows(IllegalArgumentException.class, () -> killed.life().beginIncarnation(5));
+        assertEquals(BrokerLife.NO_INCARNATION, killed.replicas().life().previousIncarnation());
+        assertEquals(5, killed.replicas().life().beginIncarnation(5));
+        assertThrows(
+                IllegalArgumentException.class, () -> killed.replicas().life().beginIncarnation(5));
         copyTo(directory, directory.resolve("killed"));
         killed.close();
         try (LogStore store = open(new FaultyFileSystem())) {
             assertTrue(store.wasCleanlyStopped());
-            assertEquals(5, store.life().beginIncarnation(6));
-            assertEquals(5, store.life().intactSince());
+            assertEquals(5, store.replicas().life().beginIncarnation(6));
+            assertEquals(5, store.replicas().life().intactSince());
         }
         final FaultyFileSystem rebooted = new FaultyFileSystem();
         rebooted.reboot("boot-2");
         try (LogStore store = open(rebooted)) {
-            assertEquals(5, store.life().beginIncarnation(7));
+            assertEquals(5, store.replicas().life().beginIncarnation(7));
         }
         final Path copy = directory.resolve("killed");
         final FaultyFileSystem again = new FaultyFileSystem();
@@ -107,12 +112,12 @@ class LogStoreTest {
             assertFalse(store.wasCleanlyStopped());
             // A log is opened first: that must not hide what the machine lost.
             store.openLog(ORDERS, TOPIC, LogConfig.defaults());
-            assertEquals(9, store.life().beginIncarnation(9));
+            assertEquals(9, store.replicas().life().beginIncarnation(9));
             // The directory missed an incarnation, so even flushed data may be absent.
-            assertEquals(9, store.life().storedSince());
-            store.life().recordControllerEpoch(4);
-            store.life().recordControllerEpoch(3);
-            assertEquals(4, store.life().highestControllerEpoch());
+            assertEquals(9, store.replicas().life().storedSince());
+            store.replicas().life().recordControllerEpoch(4);
+            store.replicas().life().recordControllerEpoch(3);
+            assertEquals(4, store.replicas().life().highestControllerEpoch());
         }
     }
 
@@ -133,15 +138,15 @@ class LogStoreTest {
         disk.reboot("boot-" + boot);
         try (LogStore store = LogStore.open(
                 current, LogStoreConfig.defaults(), disk, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
-            store.life().beginIncarnation(incarnation);
-            assertEquals(incarnation, store.life().intactSince());
-            final long since = store.life().storedSince();
+            store.replicas().life().beginIncarnation(incarnation);
+            assertEquals(incarnation, store.replicas().life().intactSince());
+            final long since = store.replicas().life().storedSince();
             if (fails) {
                 final Log log = store.openLog(ORDERS, TOPIC, LogConfig.defaults());
                 append(log, 0, "first");
                 disk.failNth(Call.FORCE, 1, new IOException("the disk is gone"));
                 assertThrows(StorageException.class, log::flush);
-                assertEquals(StoreLife.NO_INCARNATION, store.life().storedSince());
+                assertEquals(BrokerLife.NO_INCARNATION, store.replicas().life().storedSince());
             }
             copyTo(current, directory.resolve("life-" + (boot + 1)));
             return since;
@@ -185,16 +190,16 @@ class LogStoreTest {
         try (LogStore store = open()) {
             store.openLog(ORDERS, TOPIC, LogConfig.defaults());
             store.openLog(other, TOPIC, LogConfig.defaults());
-            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 17L, other, 4L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 17L, other, 4L));
         }
         try (LogStore store = open()) {
             store.openLog(other, TOPIC, LogConfig.defaults());
-            store.checkpointHighWatermarks(() -> Map.of(other, 5L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(other, 5L));
         }
         try (LogStore store = open()) {
-            assertEquals(17, store.checkpointedHighWatermark(ORDERS));
-            assertEquals(5, store.checkpointedHighWatermark(other));
-            assertEquals(0, store.checkpointedHighWatermark(new TopicPartition("none", 0)));
+            assertEquals(17, store.replicas().checkpointedHighWatermark(ORDERS));
+            assertEquals(5, store.replicas().checkpointedHighWatermark(other));
+            assertEquals(0, store.replicas().checkpointedHighWatermark(new TopicPartition("none", 0)));
         }
     }
 
@@ -206,18 +211,18 @@ class LogStoreTest {
             for (int i = 0; i < 5; i++) {
                 append(log, 0, "r");
             }
-            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 4L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 4L));
             log.truncateTo(3);
-            assertEquals(3, store.checkpointedHighWatermark(ORDERS));
-            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 9L));
+            assertEquals(3, store.replicas().checkpointedHighWatermark(ORDERS));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 9L));
         }
         try (LogStore store = open()) {
-            assertEquals(9, store.checkpointedHighWatermark(ORDERS));
+            assertEquals(9, store.replicas().checkpointedHighWatermark(ORDERS));
             store.openLog(ORDERS, TOPIC, LogConfig.defaults());
-            assertEquals(3, store.checkpointedHighWatermark(ORDERS));
+            assertEquals(3, store.replicas().checkpointedHighWatermark(ORDERS));
         }
         try (LogStore store = open()) {
-            assertEquals(3, store.checkpointedHighWatermark(ORDERS));
+            assertEquals(3, store.replicas().checkpointedHighWatermark(ORDERS));
         }
     }
 
@@ -231,7 +236,7 @@ class LogStoreTest {
             copyTo(directory.resolve(ORDERS.toString()), killed.resolve(ORDERS.toString()));
         }
         try (LogStore store = LogStore.open(killed, LogStoreConfig.defaults())) {
-            store.life().beginIncarnation(1);
+            store.replicas().life().beginIncarnation(1);
         }
         try (LogStore store = LogStore.open(killed, LogStoreConfig.defaults())) {
             assertTrue(store.wasCleanlyStopped());
@@ -339,17 +344,18 @@ class LogStoreTest {
             for (int i = 0; i < 10; i++) {
                 log.append(new byte[10]);
             }
-            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 2L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 2L));
             // On Windows, the second fsync is that of the directory.
             disk.failNth(
                     disk.isWindows() ? Call.FORCE : Call.SYNC_DIRECTORY,
                     disk.isWindows() ? 2 : 1,
                     new IOException("injected"));
-            assertThrows(StorageException.class, () -> store.checkpointHighWatermarks(() -> Map.of(ORDERS, 9L)));
+            assertThrows(
+                    StorageException.class, () -> store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 9L)));
             log.truncateTo(5);
         }
         try (LogStore store = open()) {
-            assertEquals(5, store.checkpointedHighWatermark(ORDERS));
+            assertEquals(5, store.replicas().checkpointedHighWatermark(ORDERS));
         }
     }
 }

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.replica.shared.EpochEnd;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ class LogTest {
             assertEquals(0, append(log, 0, "a", "b"));
             assertEquals(2, append(log, 3, "c"));
             assertEquals(3, log.logEndOffset());
-            assertEquals(3, log.latestEpoch());
+            assertEquals(3, log.replica().latestEpoch());
             assertEquals(List.of("0@0=a", "1@0=b", "2@3=c"), records(log, 0));
             assertEquals(List.of("2@3=c"), records(log, 2));
         }
@@ -60,8 +61,8 @@ class LogTest {
         try (Log log = Log.openSingleWriter(directory, SMALL)) {
             assertFalse(log.recoveryReport().scanned());
             assertEquals(500, log.logEndOffset());
-            assertEquals(4, log.latestEpoch());
-            assertEquals(new EpochEnd(2, 300), log.endOffsetForEpoch(2));
+            assertEquals(4, log.replica().latestEpoch());
+            assertEquals(new EpochEnd(2, 300), log.replica().endOffsetForEpoch(2));
             assertEveryOffset(log, expected);
             append(log, 5, "more");
             assertEquals(List.of("500@5=more"), records(log, 500));
@@ -134,11 +135,11 @@ class LogTest {
             assertEquals(120, log.truncateTo(120));
             assertEquals(100, log.truncateTo(101));
             assertEquals(100, log.logEndOffset());
-            assertEquals(4, log.latestEpoch());
+            assertEquals(4, log.replica().latestEpoch());
             append(log, 9, "new");
             assertEquals(List.of("98@4=a49", "99@4=b49", "100@9=new"), records(log, 98));
             assertEquals(0, log.truncateTo(1));
-            assertEquals(Log.NO_EPOCH, log.latestEpoch());
+            assertEquals(Log.NO_EPOCH, log.replica().latestEpoch());
             append(log, 10, "first");
             log.maintain();
         }
@@ -220,7 +221,7 @@ class LogTest {
     void shouldCheckItsBatchesAfterItWasSuspected() {
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             append(log, 0, "a");
-            log.suspect(new InternalError("a fault occurred in an unsafe memory access operation"));
+            log.replica().suspect(new InternalError("a fault occurred in an unsafe memory access operation"));
             assertTrue(log.isFailed());
             assertThrows(StorageException.class, () -> append(log, 0, "b"));
         }
@@ -283,12 +284,16 @@ class LogTest {
             final MutableDirectBuffer below = replicated(11, 2, "c");
             final MutableDirectBuffer older = replicated(12, 1, "c");
             final MutableDirectBuffer above = replicated(12, 5, "c");
-            assertThrows(InvalidBatchException.class, () -> log.appendReplicated(below, 0, below.capacity(), 9));
-            assertThrows(InvalidBatchException.class, () -> log.appendReplicated(older, 0, older.capacity(), 9));
-            assertThrows(InvalidBatchException.class, () -> log.appendReplicated(above, 0, above.capacity(), 4));
+            assertThrows(
+                    InvalidBatchException.class, () -> log.replica().appendReplicated(below, 0, below.capacity(), 9));
+            assertThrows(
+                    InvalidBatchException.class, () -> log.replica().appendReplicated(older, 0, older.capacity(), 9));
+            assertThrows(
+                    InvalidBatchException.class, () -> log.replica().appendReplicated(above, 0, above.capacity(), 4));
             final MutableDirectBuffer broken = replicated(12, 2, "c");
             broken.putByte(broken.capacity() - 2, (byte) 1);
-            assertThrows(CorruptBatchException.class, () -> log.appendReplicated(broken, 0, broken.capacity(), 9));
+            assertThrows(
+                    CorruptBatchException.class, () -> log.replica().appendReplicated(broken, 0, broken.capacity(), 9));
             assertEquals(List.of("10@2=a", "11@2=b"), records(log, 0));
             assertThrows(IllegalArgumentException.class, () -> append(log, 1, "x"));
             assertEquals(12, append(log, 2, "x"));
@@ -300,10 +305,10 @@ class LogTest {
     void shouldTakeOlderEpochAfterAnEpochWithoutRecords() {
         try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
             appendReplicated(log, replicated(10, 2, "a", "b"));
-            log.startEpoch(5);
+            log.replica().startEpoch(5);
             appendReplicated(log, replicated(12, 3, "c"));
-            assertEquals(3, log.latestEpoch());
-            assertEquals(new EpochEnd(3, 13), log.endOffsetForEpoch(5));
+            assertEquals(3, log.replica().latestEpoch());
+            assertEquals(new EpochEnd(3, 13), log.replica().endOffsetForEpoch(5));
             assertEquals(List.of("10@2=a", "11@2=b", "12@3=c"), records(log, 0));
         }
     }

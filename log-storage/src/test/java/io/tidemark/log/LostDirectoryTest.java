@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.replica.BrokerLife;
 import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,29 +48,31 @@ class LostDirectoryTest {
         final Path backup = disk.resolve("backup");
         final UUID id;
         try (LogStore store = open(data, new FaultyFileSystem())) {
-            id = store.life().identity().directoryId();
-            store.life().bind("cluster-a", 2);
-            assertEquals(5, store.life().beginIncarnation(5));
+            id = store.replicas().life().identity().directoryId();
+            store.replicas().life().bind("cluster-a", 2);
+            assertEquals(5, store.replicas().life().beginIncarnation(5));
             TestBatches.append(store.openLog(ORDERS, TOPIC, SMALL), 1, "a");
         }
         Directories.copy(data, backup);
         try (LogStore store = open(data, new FaultyFileSystem())) {
-            assertEquals(5, store.life().beginIncarnation(6));
+            assertEquals(5, store.replicas().life().beginIncarnation(6));
             TestBatches.append(store.openLog(ORDERS, TOPIC, SMALL), 1, "b");
         }
         Directories.deleteAll(data);
         try (LogStore store = open(data, new FaultyFileSystem())) {
-            assertNotEquals(id, store.life().identity().directoryId());
-            assertEquals(StoreLife.NO_INCARNATION, store.life().previousIncarnation());
+            assertNotEquals(id, store.replicas().life().identity().directoryId());
+            assertEquals(BrokerLife.NO_INCARNATION, store.replicas().life().previousIncarnation());
             assertFalse(store.wasCleanlyStopped());
             assertEquals(List.of(), store.existing());
-            store.life().bind("cluster-a", 2);
-            assertEquals(7, store.life().beginIncarnation(7));
+            store.replicas().life().bind("cluster-a", 2);
+            assertEquals(7, store.replicas().life().beginIncarnation(7));
         }
         try (LogStore store = open(backup, new FaultyFileSystem())) {
-            assertEquals(id, store.life().identity().directoryId());
+            assertEquals(id, store.replicas().life().identity().directoryId());
             assertEquals(
-                    5, store.life().previousIncarnation(), "the directory's last incarnation, not the broker's last");
+                    5,
+                    store.replicas().life().previousIncarnation(),
+                    "the directory's last incarnation, not the broker's last");
         }
     }
 
@@ -80,7 +83,7 @@ class LostDirectoryTest {
         final Path data = disk.resolve("data");
         final UUID id;
         try (LogStore store = open(data, new FaultyFileSystem())) {
-            id = store.life().identity().directoryId();
+            id = store.replicas().life().identity().directoryId();
             TestBatches.append(store.openLog(ORDERS, TOPIC, SMALL), 1, "a");
         }
         final String before = Directories.describe(data);
@@ -94,7 +97,7 @@ class LostDirectoryTest {
             assertEquals(before, Directories.describe(data), () -> "" + call);
         }
         try (LogStore store = open(data, new FaultyFileSystem())) {
-            assertEquals(id, store.life().identity().directoryId());
+            assertEquals(id, store.replicas().life().identity().directoryId());
             assertEquals(List.of("0@1=a"), TestBatches.records(store.openLog(ORDERS, TOPIC, SMALL), 0));
         }
     }

@@ -35,7 +35,7 @@ class LostLogsTest {
     @BeforeEach
     void failOneLog() {
         try (LogStore store = open()) {
-            store.life().beginIncarnation(1);
+            store.replicas().life().beginIncarnation(1);
             TestBatches.append(store.openReplica(USERS, TOPIC, LogConfig.defaults(), () -> 0), 1, "a");
             final Log log = store.openReplica(ORDERS, TOPIC, LogConfig.defaults(), () -> 0);
             TestBatches.append(log, 1, "a");
@@ -49,21 +49,21 @@ class LostLogsTest {
     void shouldStayIntactOnceTheLossIsForgotten() {
         try (LogStore store = open()) {
             assertTrue(store.wasCleanlyStopped());
-            assertEquals(List.of(ORDERS), store.life().lostLogs());
+            assertEquals(List.of(ORDERS), store.replicas().life().lostLogs());
 
-            store.life().forgetLoss(ORDERS);
+            store.replicas().life().forgetLoss(ORDERS);
 
-            assertEquals(1, store.life().beginIncarnation(2));
-            assertEquals(1, store.life().storedSince());
+            assertEquals(1, store.replicas().life().beginIncarnation(2));
+            assertEquals(1, store.replicas().life().storedSince());
         }
     }
 
     @Test
     void shouldDistrustEveryLogIfAnIncarnationBeginsFirst() {
         try (LogStore store = open()) {
-            assertEquals(2, store.life().beginIncarnation(2));
-            assertEquals(2, store.life().storedSince());
-            assertEquals(List.of(), store.life().lostLogs());
+            assertEquals(2, store.replicas().life().beginIncarnation(2));
+            assertEquals(2, store.replicas().life().storedSince());
+            assertEquals(List.of(), store.replicas().life().lostLogs());
         }
     }
 

@@ -22,7 +22,7 @@ class LostRecordsTest {
 
     private static void lose(Log log, int count) {
         final byte[] batch = LostBatch.encode(log.logEndOffset(), log.logEndOffset() + count, 0);
-        log.appendReplicated(Buffers.wrap(batch), 0, batch.length, 0);
+        log.replica().appendReplicated(Buffers.wrap(batch), 0, batch.length, 0);
     }
 
     /** Loses the first, the last and some other offsets. */
@@ -100,11 +100,12 @@ class LostRecordsTest {
             table.config.cleanupPolicy(CleanupPolicy.COMPACT_AND_DELETE).retentionAge(Duration.ofHours(1));
             lose(table.open(new SystemFileSystem(), root), 5);
             table.log.compact();
-            table.log.producers().scheduleSnapshot(5, producers -> {});
+            table.log.replica().producers().scheduleSnapshot(5, producers -> {});
             table.store.close();
             final Log log = table.open(new SystemFileSystem(), root);
-            assertEquals(5, log.producers().replay((ProducerBatches) (id, epoch, sequence, base, next, time) -> {}));
-            assertEquals(5, log.endOffsetForEpoch(0).endOffset());
+            assertEquals(5, log.replica().producers().replay((ProducerBatches)
+                    (id, epoch, sequence, base, next, time) -> {}));
+            assertEquals(5, log.replica().endOffsetForEpoch(0).endOffset());
             assertEquals(Log.NO_OFFSET, log.offsetForTimestamp(0));
             assertEquals(Log.NO_OFFSET, log.offsetOfMaxTimestamp(5));
             table.maintain();

@@ -179,11 +179,11 @@ class LowSpaceTest {
             final Log log = store.openLog(ORDERS, TOPIC, tiny);
             fileSystem.usableBytes(RESERVE);
             assertThrows(DiskFullException.class, () -> append(log, 0, "x"));
-            assertFalse(log.retryAllocation());
+            assertFalse(log.replica().retryAllocation());
             fileSystem.usableBytes(10 * RESERVE);
             store.maintain();
-            assertTrue(log.retryAllocation());
-            assertEquals(1, log.appendReplicated(replicated, 0, length, 0));
+            assertTrue(log.replica().retryAllocation());
+            assertEquals(1, log.replica().appendReplicated(replicated, 0, length, 0));
             assertEquals(1, append(log, 0, "x"));
         }
         try (LogStore store = open(RESERVE)) {

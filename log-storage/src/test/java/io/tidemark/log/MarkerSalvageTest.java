@@ -246,7 +246,7 @@ class MarkerSalvageTest {
     }
 
     private void append(Log log, BatchBuilder batch) {
-        log.append(batch.buffer(), 0, batch.length(), 3);
+        log.replica().append(batch.buffer(), 0, batch.length(), 3);
         positions.add(positions.get(positions.size() - 1) + batch.length());
     }
 

@@ -39,7 +39,7 @@ class MaxTimestampLookupTest {
                     batch.append(100 + trend * i + random.nextInt(8), key, new byte[10]);
                 }
                 batch.build(i, (short) 0, 0);
-                log.append(batch.buffer(), 0, batch.length(), 0);
+                log.replica().append(batch.buffer(), 0, batch.length(), 0);
             }
             assertMatchesScan(log);
             log.truncateTo(log.logEndOffset() - 7);

@@ -174,12 +174,12 @@ class MissedTombstonesTest {
 
     @Test
     void shouldStoreAnInheritedRemovalAtTheCloseAndInTheNextCycle() throws IOException {
-        log.inheritTombstoneRemoval(2);
+        log.replica().inheritTombstoneRemoval(2);
         reopen(Duration.ofDays(1));
         assertEquals(2, log.tombstonesRemovedBelow());
 
         log.maintain();
-        log.inheritTombstoneRemoval(3);
+        log.replica().inheritTombstoneRemoval(3);
         log.maintain();
         assertTrue(
                 Files.readString(LogFile.CLEANER.in(directory.resolve("log-0"))).contains("removedBelow=3\n"));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.replica.shared.EpochEnd;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -104,7 +105,7 @@ final class ModelledLog implements AutoCloseable {
 
     private void lead(Batch batch) {
         final MutableDirectBuffer bytes = batch.encoded();
-        assertEquals(endOffset, log.append(bytes, 0, bytes.capacity(), epoch), what);
+        assertEquals(endOffset, log.replica().append(bytes, 0, bytes.capacity(), epoch), what);
         add(batch);
     }
 
@@ -139,7 +140,7 @@ final class ModelledLog implements AutoCloseable {
 
     void beginEpoch() {
         epoch++;
-        log.startEpoch(epoch);
+        log.replica().startEpoch(epoch);
     }
 
     void truncate(int back) {
@@ -159,7 +160,7 @@ final class ModelledLog implements AutoCloseable {
             startOffset = endOffset;
         }
         flushedBatches = Math.min(flushedBatches, batches.size());
-        epoch = Math.max(epoch, log.latestEpoch());
+        epoch = Math.max(epoch, log.replica().latestEpoch());
     }
 
     void empty(int ahead) {
@@ -245,7 +246,7 @@ final class ModelledLog implements AutoCloseable {
                 greatest = i + 1 < batches.size() ? batches.get(i + 1).baseOffset() : endOffset;
             }
         }
-        final EpochEnd found = log.endOffsetForEpoch(which);
+        final EpochEnd found = log.replica().endOffsetForEpoch(which);
         assertTrue(found.epoch() >= known && found.epoch() <= which, () -> what + ", found=" + found);
         assertTrue(found.endOffset() >= least && found.endOffset() <= greatest, () -> what + ", found=" + found);
     }
@@ -272,7 +273,7 @@ final class ModelledLog implements AutoCloseable {
         assertEquals(expected, TestBatches.records(log, log.logStartOffset()), what);
         // A gap at the very end is known to the file names only.
         endOffset = log.logEndOffset();
-        epoch = Math.max(epoch, log.latestEpoch());
+        epoch = Math.max(epoch, log.replica().latestEpoch());
     }
 
     void kill() throws IOException {

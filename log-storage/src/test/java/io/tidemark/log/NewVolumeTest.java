@@ -140,9 +140,9 @@ class NewVolumeTest {
     void shouldRecognizeACopyOfABrokerOnce(Change change) {
         for (int incarnation = 1; incarnation <= 3; incarnation++) {
             final LogStore store = open(change, incarnation > 1);
-            store.life().bind("cluster", 1);
-            store.life().beginIncarnation(incarnation);
-            final long copiedAt = store.life().copiedAt();
+            store.replicas().life().bind("cluster", 1);
+            store.replicas().life().beginIncarnation(incarnation);
+            final long copiedAt = store.replicas().life().copiedAt();
             store.abandon();
             assertEquals(change.isCopy() && incarnation > 1 ? 2 : 0, copiedAt);
         }

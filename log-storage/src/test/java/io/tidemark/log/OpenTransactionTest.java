@@ -16,7 +16,7 @@ class OpenTransactionTest {
     private void appendTransactional(byte[] key, boolean isMarker) {
         final BatchBuilder batch = new BatchBuilder(256).transactional(true).control(isMarker);
         batch.append(1, key, new byte[6]);
-        table.log.append(batch.buffer(), 0, batch.build(7, (short) 0, 0), 0);
+        table.log.replica().append(batch.buffer(), 0, batch.build(7, (short) 0, 0), 0);
     }
 
     private List<Long> offsets() {

@@ -87,7 +87,7 @@ class ParallelStoreTest {
     @Test
     void shouldLowerOnlyTheHighWatermarksAboveTheRecoveredEnds() {
         final LogStore store = filled(disk);
-        store.checkpointHighWatermarks(() -> LOGS.stream().collect(Collectors.toMap(log -> log, log -> 6L)));
+        store.replicas().checkpointHighWatermarks(() -> LOGS.stream().collect(Collectors.toMap(log -> log, log -> 6L)));
         store.abandon();
 
         final LogStore recovered = CrashScript.open(directory, disk);
@@ -95,7 +95,8 @@ class ParallelStoreTest {
         recovered.abandon();
 
         try (LogStore again = CrashScript.open(directory, disk)) {
-            LOGS.forEach(log -> assertEquals(Math.min(6, log.partition() + 1), again.checkpointedHighWatermark(log)));
+            LOGS.forEach(log -> assertEquals(
+                    Math.min(6, log.partition() + 1), again.replicas().checkpointedHighWatermark(log)));
         }
     }
 }

@@ -1,5 +1,7 @@
 package io.tidemark.log;
 
+import io.tidemark.log.replica.shared.ProducerHandler;
+
 /** A handler for a test that writes no transactions, or does not look at them. */
 @FunctionalInterface
 interface ProducerBatches extends ProducerHandler {

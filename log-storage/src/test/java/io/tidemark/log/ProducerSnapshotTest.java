@@ -7,6 +7,8 @@ import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.replica.LogProducers;
+import io.tidemark.log.replica.shared.ProducerHandler;
 import io.tidemark.log.write.SnapshotFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -66,7 +68,7 @@ class ProducerSnapshotTest {
                 directory, LogStoreConfig.defaults(), new FaultyFileSystem(), time.epochClock(), time.nanoClock());
         log = store.openLog(PARTITION, TOPIC, SMALL);
         table = new TreeMap<>();
-        readFrom = log.producers().replay(learnInto(table));
+        readFrom = log.replica().producers().replay(learnInto(table));
     }
 
     private static ProducerBatches learnInto(Map<Long, List<String>> table) {
@@ -109,8 +111,8 @@ class ProducerSnapshotTest {
         final int length = builder.build(producerId, (short) 3, (int) (sequence % WRAP));
         final byte[] bytes = new byte[length];
         builder.buffer().getBytes(0, bytes);
-        final long base = log.append(Buffers.wrap(bytes), 0, length, leaderEpoch);
-        if (log.producers().isWantedAt(base)) {
+        final long base = log.replica().append(Buffers.wrap(bytes), 0, length, leaderEpoch);
+        if (log.replica().producers().isWantedAt(base)) {
             leave(base);
         }
         log.forEachBatch(base, Long.MAX_VALUE, batch -> learn(batch, learnInto(table)));
@@ -119,7 +121,8 @@ class ProducerSnapshotTest {
 
     private void leave(long offset) {
         final Map<Long, List<String>> known = table;
-        log.producers()
+        log.replica()
+                .producers()
                 .scheduleSnapshot(
                         offset,
                         into -> known.forEach((producerId, batches) -> {
@@ -273,7 +276,7 @@ class ProducerSnapshotTest {
                 case 0 -> {
                     log.truncateTo(Math.max(log.logStartOffset(), end - random.nextInt(12)));
                     table = new TreeMap<>();
-                    log.producers().replay(learnInto(table));
+                    log.replica().producers().replay(learnInto(table));
                     epoch++;
                 }
                 case 1 -> log.deleteRecordsBefore(Math.max(log.logStartOffset(), end - 10 - random.nextInt(20)));
@@ -358,9 +361,10 @@ class ProducerSnapshotTest {
     void shouldListSnapshotsWhileTheOwnerReplacesPendingOnes() throws Exception {
         produce(1, 1, 0);
         produce(1, 1, 0);
-        final SnapshotFiles files = (SnapshotFiles)
-                ReflectionSupport.tryToReadFieldValue(LogProducers.class.getDeclaredField("files"), log.producers())
-                        .get();
+        final SnapshotFiles files = (SnapshotFiles) ReflectionSupport.tryToReadFieldValue(
+                        LogProducers.class.getDeclaredField("files"),
+                        log.replica().producers())
+                .get();
         final ProducerSnapshot older = new ProducerSnapshot.Builder().build(1, 0, 0);
         final ProducerSnapshot newer = new ProducerSnapshot.Builder().build(2, 0, 0);
         files.schedule(newer);

@@ -30,8 +30,8 @@ final class ProducerTable implements ProducerBatches {
 
     /** Appends like a broker, scheduling a snapshot at each roll. */
     void append(Log log, MutableDirectBuffer batch, int leaderEpoch) {
-        final long base = log.append(batch, 0, batch.capacity(), leaderEpoch);
-        if (log.producers().isWantedAt(base)) {
+        final long base = log.replica().append(batch, 0, batch.capacity(), leaderEpoch);
+        if (log.replica().producers().isWantedAt(base)) {
             leave(log, base);
         }
         log.forEachBatch(base, Long.MAX_VALUE, appended -> {
@@ -49,7 +49,8 @@ final class ProducerTable implements ProducerBatches {
 
     /** Schedules a snapshot that covers all batches before the offset. */
     void leave(Log log, long offset) {
-        log.producers()
+        log.replica()
+                .producers()
                 .scheduleSnapshot(
                         offset,
                         into -> batches.values()

@@ -241,7 +241,7 @@ final class RealDiskMain {
                     append(log);
                 }
             } catch (final InternalError late) {
-                log.suspect(late);
+                log.replica().suspect(late);
                 append(log);
             }
         });

@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
+import io.tidemark.log.replica.shared.EpochEnd;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -116,7 +117,7 @@ class RecoveryTest {
         try (Log log = Log.openSingleWriter(copy, SMALL)) {
             assertTrue(log.recoveryReport().scanned());
             assertEquals(expected(0, 300), records(log, 0));
-            assertEquals(5, log.latestEpoch());
+            assertEquals(5, log.replica().latestEpoch());
             append(log, 6, "next");
             assertEquals(List.of("300@6=next"), records(log, 300));
         }
@@ -333,7 +334,10 @@ class RecoveryTest {
                 corruption(copy.resolve("log-0").resolve(file.getFileName()), corruption, derived.get(1));
                 try (Log log = Log.openSingleWriter(copy, SMALL)) {
                     assertEquals(expected(0, 300), records(log, 0), file + " corruption " + corruption);
-                    assertEquals(new EpochEnd(2, 150), log.endOffsetForEpoch(2), file + " corruption " + corruption);
+                    assertEquals(
+                            new EpochEnd(2, 150),
+                            log.replica().endOffsetForEpoch(2),
+                            file + " corruption " + corruption);
                     try (LogSlice slice = new LogSlice()) {
                         for (int i = 0; i < 300; i++) {
                             assertTrue(log.read(i, 1, Long.MAX_VALUE, slice));

@@ -28,8 +28,8 @@ class ReplacedFilesTest {
     void kill() {
         data = root.resolve("data");
         final LogStore store = LogStore.open(data, LogStoreConfig.defaults());
-        store.life().bind("cluster-a", 2);
-        store.life().beginIncarnation(5);
+        store.replicas().life().bind("cluster-a", 2);
+        store.replicas().life().beginIncarnation(5);
         TestBatches.append(
                 store.openLog(
                         ORDERS,
@@ -46,8 +46,8 @@ class ReplacedFilesTest {
     @Test
     void shouldNotMistakeAKillForARestore() {
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
-            store.life().beginIncarnation(6);
-            assertEquals(0, store.life().copiedAt());
+            store.replicas().life().beginIncarnation(6);
+            assertEquals(0, store.replicas().life().copiedAt());
         }
     }
 
@@ -63,8 +63,8 @@ class ReplacedFilesTest {
     void shouldRecognizeARestore(String command) throws Exception {
         Shell.run(root, command);
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
-            store.life().beginIncarnation(6);
-            assertEquals(6, store.life().copiedAt());
+            store.replicas().life().beginIncarnation(6);
+            assertEquals(6, store.replicas().life().copiedAt());
         }
     }
 
@@ -74,13 +74,13 @@ class ReplacedFilesTest {
         Shell.run(root, "touch -d 2020-01-01 data/orders-0/*.log data/orders-0");
 
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
-            assertTrue(store.life().mayBeCopy());
-            assertEquals(6, store.life().beginIncarnation(6));
-            assertEquals(6, store.life().copiedAt());
+            assertTrue(store.replicas().life().mayBeCopy());
+            assertEquals(6, store.replicas().life().beginIncarnation(6));
+            assertEquals(6, store.replicas().life().copiedAt());
         }
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
-            assertEquals(6, store.life().beginIncarnation(7));
-            assertEquals(6, store.life().copiedAt());
+            assertEquals(6, store.replicas().life().beginIncarnation(7));
+            assertEquals(6, store.replicas().life().copiedAt());
         }
     }
 
@@ -101,9 +101,9 @@ class ReplacedFilesTest {
         Shell.run(root, isRestored ? "mv data x; cp -a x data" : "true");
 
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
-            assertEquals(!isRestored, store.life().lostLogs().contains(fresh));
-            store.life().beginIncarnation(6);
-            assertEquals(isRestored ? 6 : 0, store.life().copiedAt());
+            assertEquals(!isRestored, store.replicas().life().lostLogs().contains(fresh));
+            store.replicas().life().beginIncarnation(6);
+            assertEquals(isRestored ? 6 : 0, store.replicas().life().copiedAt());
         }
     }
 }

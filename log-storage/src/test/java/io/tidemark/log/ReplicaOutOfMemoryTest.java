@@ -33,8 +33,8 @@ class ReplicaOutOfMemoryTest {
     }
 
     private static Log create(LogStore store) {
-        store.life().bind("cluster", 1);
-        store.life().beginIncarnation(1);
+        store.replicas().life().bind("cluster", 1);
+        store.replicas().life().beginIncarnation(1);
         final Log log = replica(store);
         log.append(new byte[6000]);
         return log;
@@ -54,11 +54,11 @@ class ReplicaOutOfMemoryTest {
                 final long kept = rollAndTruncate(log);
                 disk.heal();
                 failedLogs += log.isFailed() ? 1 : 0;
-                assertFalse(log.replicaRetention().mayHaveLostRecords(), "call=" + call);
+                assertFalse(log.replica().retention().mayHaveLostRecords(), "call=" + call);
                 store.closeLog(NAME);
 
                 assertTrue(replica(store).logEndOffset() >= kept, "call=" + call);
-                assertEquals(List.of(), store.life().lostLogs(), "call=" + call);
+                assertEquals(List.of(), store.replicas().life().lostLogs(), "call=" + call);
             }
         }
         assertTrue(failedLogs > 10, "failed logs=" + failedLogs);
@@ -83,11 +83,11 @@ class ReplicaOutOfMemoryTest {
     void shouldRecordALossIfTheDiskFailsToo() {
         try (LogStore store = open(0)) {
             final Log log = create(store);
-            log.suspect(new InternalError(error));
-            log.suspect(new InternalError("a page cannot be read"));
+            log.replica().suspect(new InternalError(error));
+            log.replica().suspect(new InternalError("a page cannot be read"));
 
-            assertTrue(log.replicaRetention().mayHaveLostRecords());
-            assertEquals(List.of(NAME), store.life().lostLogs());
+            assertTrue(log.replica().retention().mayHaveLostRecords());
+            assertEquals(List.of(NAME), store.replicas().life().lostLogs());
         }
     }
 
@@ -95,7 +95,7 @@ class ReplicaOutOfMemoryTest {
     @ValueSource(booleans = {false, true})
     void shouldStopCleanlyOnlyIfTheLogWasFlushedAfterAll(boolean isReopened) {
         try (LogStore store = open(0)) {
-            create(store).suspect(new InternalError(error));
+            create(store).replica().suspect(new InternalError(error));
             if (isReopened) {
                 store.closeLog(NAME);
                 assertEquals(1, replica(store).logEndOffset());

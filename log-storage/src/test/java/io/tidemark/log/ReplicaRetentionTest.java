@@ -81,7 +81,7 @@ class ReplicaRetentionTest {
                         .retentionAge(Duration.ofHours(10))
                         .build(),
                 new AllCommitted());
-        log.replicaRetention().compareWith(() -> keptByOthers);
+        log.replica().retention().compareWith(() -> keptByOthers);
     }
 
     @AfterEach
@@ -112,7 +112,7 @@ class ReplicaRetentionTest {
     }
 
     private long hoursAt(long offset) {
-        return log.replicaRetention().agesAt(offset).lastAgeMs() / HOUR_MS;
+        return log.replica().retention().agesAt(offset).lastAgeMs() / HOUR_MS;
     }
 
     @Test
@@ -123,16 +123,16 @@ class ReplicaRetentionTest {
         killAndOpenWithoutLimit();
         assertEquals(
                 new Eviction(0, 6, 3, LIMIT_BYTES, RetentionRules.KEEP_ALL),
-                log.replicaRetention().eviction());
+                log.replica().retention().eviction());
 
-        log.scheduleDeleteBefore(2);
+        log.replica().scheduleDeleteBefore(2);
         pass(0);
         killAndOpenWithoutLimit();
-        assertEquals(2, log.replicaRetention().partitionStartOffset());
+        assertEquals(2, log.replica().retention().partitionStartOffset());
 
         pass(11);
-        assertEquals(10, log.replicaRetention().partitionStartOffset());
-        assertNull(log.replicaRetention().eviction());
+        assertEquals(10, log.replica().retention().partitionStartOffset());
+        assertNull(log.replica().retention().eviction());
     }
 
     @Test
@@ -143,14 +143,14 @@ class ReplicaRetentionTest {
         Files.delete(root.resolve("a/orders-0/tidemark.evicted"));
         open("a", LIMIT_BYTES);
         fill(0, 2);
-        assertEquals(6, log.replicaRetention().partitionStartOffset());
+        assertEquals(6, log.replica().retention().partitionStartOffset());
 
-        log.replicaRetention().onLeaderStart(1);
+        log.replica().retention().onLeaderStart(1);
         pass(0);
         killAndOpenWithoutLimit();
         assertEquals(
                 new Eviction(1, 8, 0, LIMIT_BYTES, RetentionRules.KEEP_ALL),
-                log.replicaRetention().eviction());
+                log.replica().retention().eviction());
     }
 
     @Test
@@ -166,14 +166,14 @@ class ReplicaRetentionTest {
         killAndOpenWithoutLimit();
         assertEquals(
                 new Eviction(0, 6, 0, LIMIT_BYTES, RetentionRules.KEEP_ALL),
-                log.replicaRetention().eviction());
+                log.replica().retention().eviction());
     }
 
     @Test
     void shouldKnowOfAnEvictionThatWasNeverStored() {
         open("a", LIMIT_BYTES);
         fill(0, 10);
-        log.scheduleDeleteBefore(2);
+        log.replica().scheduleDeleteBefore(2);
         pass(0);
         rejectEvictionFiles();
         fill(0, 3);
@@ -204,7 +204,7 @@ class ReplicaRetentionTest {
     }
 
     private List<Long> starts() {
-        return List.of(log.replicaRetention().partitionStartOffset(), log.logStartOffset());
+        return List.of(log.replica().retention().partitionStartOffset(), log.logStartOffset());
     }
 
     @Test
@@ -218,7 +218,7 @@ class ReplicaRetentionTest {
         killAndOpenWithoutLimit();
         assertEquals(
                 new Eviction(0, 3, 0, Long.MAX_VALUE, TEN_HOURS),
-                log.replicaRetention().eviction());
+                log.replica().retention().eviction());
 
         keptByOthers = TEN_HOURS;
         pass(11);
@@ -261,7 +261,7 @@ class ReplicaRetentionTest {
 
         assertEquals(
                 new Eviction(0, 6, -1, 0, RetentionRules.KEEP_NONE),
-                log.replicaRetention().eviction());
+                log.replica().retention().eviction());
     }
 
     @Test
@@ -282,7 +282,7 @@ class ReplicaRetentionTest {
     void shouldKeepALeadersAgesExceptForReplacedRecords() {
         open("a", LogConfig.UNLIMITED);
         fill(0, 4);
-        log.replicaRetention().adoptAge(4, 9 * HOUR_MS);
+        log.replica().retention().adoptAge(4, 9 * HOUR_MS);
         pass(0);
         log.truncateTo(2);
         fill(1, 2);
@@ -297,12 +297,12 @@ class ReplicaRetentionTest {
     void shouldNotGiveALeadersAgeToLaterRecordsOfTheSegment() {
         open("a", LogConfig.UNLIMITED);
         append(log, 0, "old");
-        log.replicaRetention().adoptAge(1, 9 * HOUR_MS);
+        log.replica().retention().adoptAge(1, 9 * HOUR_MS);
         pass(0);
         append(log, 0, "new");
         assertEquals(0, hoursAt(0));
 
-        log.replicaRetention().adoptAge(1, 9 * HOUR_MS);
+        log.replica().retention().adoptAge(1, 9 * HOUR_MS);
         killAndOpenWithoutLimit();
         pass(9);
         assertEquals(0, log.logStartOffset());

@@ -273,12 +273,12 @@ class ResourceShortageTest {
                         appendUpTo(log, end);
                     }
                 });
-                log.retryAllocation();
+                log.replica().retryAllocation();
                 for (final FileInputStream file : leaked) {
                     file.close();
                 }
                 assertTrue(rejected.toString().contains("out of file descriptors"), rejected.toString());
-                assertTrue(log.retryAllocation());
+                assertTrue(log.replica().retryAllocation());
                 appendUpTo(log, 40);
                 log.flush();
                 verify(log, 0, 40);

@@ -84,8 +84,8 @@ class RestartCostTest {
             batch.reset();
             batch.append(timestamps.get(offset), null, new byte[BATCH_BYTES - 70]);
             assertEquals(BATCH_BYTES, batch.build(offset % 3, (short) 0, offset / 3));
-            log.append(batch.buffer(), 0, BATCH_BYTES, offset / PER_EPOCH);
-            if (log.producers().isWantedAt(offset)) {
+            log.replica().append(batch.buffer(), 0, BATCH_BYTES, offset / PER_EPOCH);
+            if (log.replica().producers().isWantedAt(offset)) {
                 producers.leave(log, offset);
             }
             learn(producers, offset);
@@ -121,10 +121,10 @@ class RestartCostTest {
         for (int epoch = 0; epoch * PER_EPOCH < end; epoch++) {
             assertEquals(
                     Math.min(end, (epoch + 1) * PER_EPOCH),
-                    log.endOffsetForEpoch(epoch).endOffset());
+                    log.replica().endOffsetForEpoch(epoch).endOffset());
         }
         producers = new ProducerTable();
-        final long from = log.producers().replay(producers);
+        final long from = log.replica().producers().replay(producers);
         assertEquals(expected.lines(), producers.lines());
         return (end - from) * BATCH_BYTES;
     }

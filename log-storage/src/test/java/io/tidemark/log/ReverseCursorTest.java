@@ -86,7 +86,7 @@ class ReverseCursorTest {
             }
         }
         final int length = kind < 3 ? batch.build(random.nextInt(3), (short) 0, 0) : batch.build(-1, (short) -1, -1);
-        log.append(batch.buffer(), 0, length, 0);
+        log.replica().append(batch.buffer(), 0, length, 0);
     }
 
     @ParameterizedTest

@@ -268,7 +268,7 @@ class SalvageTest {
     @Test
     void shouldSalvageABrokersLogsOnlyOneByOne() throws IOException {
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
-            store.life().bind("cluster", 1);
+            store.replicas().life().bind("cluster", 1);
             fill(store.openReplica(ORDERS, TOPIC, SampleLog.CONFIG, () -> 0), 5);
         }
         flipInRecord(directory.resolve("orders-0"), 4);

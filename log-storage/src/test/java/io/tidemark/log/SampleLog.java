@@ -131,7 +131,7 @@ final class SampleLog {
                 builder.append(1000 + count, key.getBytes(ISO_8859_1), value);
             }
             final int length = builder.build(-1, (short) -1, -1);
-            log.append(Buffers.wrap(builder.buffer(), 0, length), 0, length, epoch);
+            log.replica().append(Buffers.wrap(builder.buffer(), 0, length), 0, length, epoch);
         }
     }
 

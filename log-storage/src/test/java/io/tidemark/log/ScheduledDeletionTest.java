@@ -16,12 +16,12 @@ class ScheduledDeletionTest {
     void shouldDurablyApplyTheHighestRequestSinceTheLastTruncation(@TempDir Path dir) {
         try (Log log = Log.openSingleWriter(dir, LogConfig.defaults())) {
             IntStream.range(0, 9).forEach(i -> log.append(new byte[1]));
-            log.scheduleDeleteBefore(8);
+            log.replica().scheduleDeleteBefore(8);
             log.truncateTo(4);
             IntStream.range(0, 9).forEach(i -> log.append(new byte[1]));
-            log.scheduleDeleteBefore(3);
-            log.scheduleDeleteBefore(2);
-            assertThrows(OffsetOutOfRangeException.class, () -> log.scheduleDeleteBefore(14));
+            log.replica().scheduleDeleteBefore(3);
+            log.replica().scheduleDeleteBefore(2);
+            assertThrows(OffsetOutOfRangeException.class, () -> log.replica().scheduleDeleteBefore(14));
             log.maintain();
         }
         try (Log log = Log.open(dir)) {
@@ -43,7 +43,7 @@ class ScheduledDeletionTest {
             log.flush();
             disk.limit(0, 100);
 
-            log.scheduleDeleteBefore(6);
+            log.replica().scheduleDeleteBefore(6);
             maintain(store, time);
             assertEquals(5, log.logStartOffset(), "the requested start is not durable yet");
 

@@ -22,7 +22,7 @@ class SegmentGapsTest {
 
     private void loseSecondOfFourSegments() throws IOException {
         table.open(disk, CompactedLog.DATA);
-        table.store.life().bind("cluster-a", 1);
+        table.store.replicas().life().bind("cluster-a", 1);
         for (int i = 0; i < 4; i++) {
             table.append("key=" + "v".repeat(600));
         }

@@ -262,7 +262,7 @@ class SegmentGrowthTest {
             log.append(value(0, 900_000));
             disk.failAll(FaultyFileSystem.Call.MAP, path -> true, new NoSpaceException("injected"));
             assertThrows(DiskFullException.class, () -> log.append(value(1, 900_000)));
-            assertFalse(log.retryAllocation());
+            assertFalse(log.replica().retryAllocation());
             assertRecords(log, 1, 900_000);
 
             disk.heal();

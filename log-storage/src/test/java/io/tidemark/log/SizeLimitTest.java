@@ -245,7 +245,7 @@ class SizeLimitTest {
         leader.forEachBatch(0, 5, batch -> {
             final byte[] copy = new byte[batch.sizeInBytes()];
             batch.buffer().getBytes(batch.index(), copy);
-            follower.appendReplicated(Buffers.wrap(copy), 0, copy.length, 0);
+            follower.replica().appendReplicated(Buffers.wrap(copy), 0, copy.length, 0);
         });
         assertEquals(5, follower.logEndOffset());
     }

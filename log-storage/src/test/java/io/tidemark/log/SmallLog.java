@@ -58,7 +58,7 @@ final class SmallLog {
                     String.format("%-5s", key).getBytes(UTF_8),
                     String.format("%-54d", offset).getBytes(UTF_8));
         }
-        log.append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), 0);
+        log.replica().append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), 0);
     }
 
     static long offsetIn(byte[] value) {

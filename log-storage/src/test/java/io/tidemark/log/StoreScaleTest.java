@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.log.replica.shared.EpochEnd;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -98,11 +99,11 @@ class StoreScaleTest {
     void shouldWriteHighWatermarksOnlyIfTheyChanged() {
         try (LogStore store = open()) {
             store.openLog(name(0), TOPIC, CONFIG).append(new byte[1]);
-            store.checkpointHighWatermarks(() -> Map.of(name(0), 0L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(name(0), 0L));
             final long before = fileSystem.calls(Call.FORCE);
-            store.checkpointHighWatermarks(() -> Map.of(name(0), 0L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(name(0), 0L));
             assertEquals(before, fileSystem.calls(Call.FORCE));
-            store.checkpointHighWatermarks(() -> Map.of(name(0), 1L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(name(0), 1L));
             assertEquals(before + 1, fileSystem.calls(Call.FORCE));
         }
     }
@@ -221,7 +222,7 @@ class StoreScaleTest {
                 final Log log = store.openLog(name(i), TOPIC, config);
                 assertFalse(log.recoveryReport().scanned());
                 assertEquals(40, log.logEndOffset());
-                assertEquals(3, log.latestEpoch());
+                assertEquals(3, log.replica().latestEpoch());
             }
             final long read = (fileSystem.readBytes() - before) / 20;
             assertTrue(read < 120_000, "bytes read of each log=" + read + " of 2 000 000");
@@ -244,8 +245,8 @@ class StoreScaleTest {
             final long before = fileSystem.readBytes();
             final Log log = store.openLog(name(0), TOPIC, config);
             assertEquals(40, log.logStartOffset());
-            assertEquals(3, log.latestEpoch());
-            assertEquals(new EpochEnd(Log.NO_EPOCH, 40), log.endOffsetForEpoch(2));
+            assertEquals(3, log.replica().latestEpoch());
+            assertEquals(new EpochEnd(Log.NO_EPOCH, 40), log.replica().endOffsetForEpoch(2));
             assertTrue(fileSystem.readBytes() - before < 120_000, () -> "bytes read=" + fileSystem.readBytes());
         }
     }
@@ -354,13 +355,13 @@ class StoreScaleTest {
     @Test
     void shouldNotTrustTheCleanStopOfAnotherIncarnation() throws IOException {
         try (LogStore store = open()) {
-            store.life().beginIncarnation(3);
+            store.replicas().life().beginIncarnation(3);
             append(store.openLog(name(0), TOPIC, CONFIG), 0, "a");
         }
         final Path marker = directory.resolve("tidemark.clean-stop");
         final byte[] old = Files.readAllBytes(marker);
         final LogStore killed = open();
-        killed.life().beginIncarnation(4);
+        killed.replicas().life().beginIncarnation(4);
         append(killed.openLog(name(0), TOPIC, CONFIG), 0, "b");
         killed.abandon();
         Files.write(marker, old);

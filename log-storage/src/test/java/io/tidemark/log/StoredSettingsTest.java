@@ -137,7 +137,7 @@ class StoredSettingsTest {
         if (sign.equals("gaps")) {
             table.log.compact();
         } else if (sign.equals("replica")) {
-            table.store.saveReplicaMetadata(PARTITION, ID, "version=1\n");
+            table.store.replicas().saveReplicaMetadata(PARTITION, ID, "version=1\n");
         }
         table.close();
         if (sign.equals("kafka")) {

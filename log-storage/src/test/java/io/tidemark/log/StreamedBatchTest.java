@@ -83,7 +83,7 @@ class StreamedBatchTest {
         try (Log log = Log.openSingleWriter(
                 directory.resolve(name), config.batchBytesMax(batchBytesMax).build())) {
             for (final MutableDirectBuffer batch : batches) {
-                log.append(batch, 0, batch.capacity(), 0);
+                log.replica().append(batch, 0, batch.capacity(), 0);
             }
             log.compact();
             log.forEachBatch(0, log.logEndOffset(), batch -> {

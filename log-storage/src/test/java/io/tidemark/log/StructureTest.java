@@ -42,6 +42,7 @@ class StructureTest {
     /** From the top. A class uses only its own line and lower ones. */
     private static final List<String> LAYERS = List.of(
             "handles",
+            "replica",
             "backup",
             "store",
             "archive",
@@ -58,7 +59,7 @@ class StructureTest {
             "checkpoint",
             "segment",
             "layout",
-            "values io format codec thread retention setting",
+            "values io format codec thread retention setting replica.shared",
             "memory");
 
     /** The other classes of the API package are values. */
@@ -72,11 +73,7 @@ class StructureTest {
             "ReverseCursor",
             "LogSlice",
             "LogPositions",
-            "LogProducers",
-            "ReplicaRetention",
             "StoreLife",
-            "MetadataCheckpoint",
-            "MetadataCheckpointFile",
             "StandaloneLogs",
             "RemoteLog",
             "ArchiveAdmin",
@@ -106,8 +103,8 @@ class StructureTest {
             Map.entry("CleanerProgress.store", "CompactionPass LogCleaner"),
             Map.entry("CleanerProgress.storeRemovedBelow", "CompactionPass LogCleaner"),
             Map.entry("CleanerProgress.resetAbove", "LogTruncation"),
-            Map.entry("CleanerProgress.limitTombstoneRemoval", "Log"),
-            Map.entry("CleanerProgress.raiseRemovedBelow", "Log"),
+            Map.entry("CleanerProgress.limitTombstoneRemoval", "ReplicaLog"),
+            Map.entry("CleanerProgress.raiseRemovedBelow", "ReplicaLog"),
             Map.entry("RemoteRange.attach", "ArchiveOwnership"),
             Map.entry("RemoteRange.confirm", "UploadRounds"),
             Map.entry("RemoteRange.checked", "UploadRounds"),
@@ -194,7 +191,7 @@ class StructureTest {
     private static int layerOf(String className) {
         final String name = className.substring(ROOT.length());
         final String part = name.contains(".")
-                ? name.substring(0, name.startsWith("archive.") ? name.lastIndexOf('.') : name.indexOf('.'))
+                ? name.substring(0, name.matches("(archive|replica)[.].*") ? name.lastIndexOf('.') : name.indexOf('.'))
                 : HANDLES.contains(name) ? "handles" : "values";
         for (int i = 0; i < LAYERS.size(); i++) {
             if (List.of(LAYERS.get(i).split(" ")).contains(part)) {

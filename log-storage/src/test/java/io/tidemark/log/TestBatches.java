@@ -46,11 +46,11 @@ final class TestBatches {
 
     static long append(Log log, int epoch, String... values) {
         final MutableDirectBuffer batch = batch(values);
-        return log.append(batch, 0, batch.capacity(), epoch);
+        return log.replica().append(batch, 0, batch.capacity(), epoch);
     }
 
     static long appendReplicated(Log log, MutableDirectBuffer batch) {
-        return log.appendReplicated(batch, 0, batch.capacity(), Integer.MAX_VALUE);
+        return log.replica().appendReplicated(batch, 0, batch.capacity(), Integer.MAX_VALUE);
     }
 
     /** Lines of "offset@epoch=value" from an offset to the end. */

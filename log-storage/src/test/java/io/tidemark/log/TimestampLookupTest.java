@@ -45,7 +45,7 @@ class TimestampLookupTest {
 
     private static void append(Log log, long... timestamps) {
         final BatchBuilder batch = timed(Compression.NONE, 150, timestamps);
-        log.append(batch.buffer(), 0, batch.length(), 0);
+        log.replica().append(batch.buffer(), 0, batch.length(), 0);
     }
 
     private static long first(List<Long> timestamps, long start, long asked) {
@@ -129,7 +129,7 @@ class TimestampLookupTest {
             assertEquals(
                     compression,
                     new RecordBatch().wrap(batch.buffer(), 0, batch.length()).compression());
-            log.append(batch.buffer(), 0, batch.length(), 0);
+            log.replica().append(batch.buffer(), 0, batch.length(), 0);
             assertEquals(0, log.offsetForTimestamp(40));
             assertEquals(2, log.offsetForTimestamp(51));
             assertEquals(2, log.offsetForTimestamp(70));

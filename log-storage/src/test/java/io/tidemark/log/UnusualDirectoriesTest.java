@@ -274,7 +274,7 @@ class UnusualDirectoriesTest {
         final TopicPartition partition = new TopicPartition("orders", 0);
         final UUID topic = new UUID(4, 4);
         final LogStore killed = LogStore.open(directory, LogStoreConfig.defaults());
-        killed.life().beginIncarnation(5);
+        killed.replicas().life().beginIncarnation(5);
         final Log before = killed.openLog(partition, topic, SMALL);
         for (int i = 0; i < 40; i++) {
             TestBatches.append(before, 0, "z".repeat(320));
@@ -307,14 +307,14 @@ class UnusualDirectoriesTest {
             assertEquals(
                     taken == Taken.ALL_OF_THE_LOG || taken == Taken.DIRECTORY ? 0 : 40 - left,
                     log.recoveryReport().lostOffsets());
-            assertEquals(since, store.life().beginIncarnation(6));
-            assertEquals(since, store.life().storedSince());
+            assertEquals(since, store.replicas().life().beginIncarnation(6));
+            assertEquals(since, store.replicas().life().storedSince());
         }
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             assertTrue(store.wasCleanlyStopped());
             assertEquals(
                     0, store.openLog(partition, topic, SMALL).recoveryReport().lostOffsets());
-            assertEquals(since, store.life().beginIncarnation(7), "the loss counts once");
+            assertEquals(since, store.replicas().life().beginIncarnation(7), "the loss counts once");
         }
     }
 
@@ -325,7 +325,7 @@ class UnusualDirectoriesTest {
         final TopicPartition partition = new TopicPartition("orders", 0);
         final UUID topic = new UUID(4, 4);
         final LogStore killed = LogStore.open(directory, LogStoreConfig.defaults());
-        killed.life().beginIncarnation(5);
+        killed.replicas().life().beginIncarnation(5);
         final Log log = killed.openLog(partition, topic, SMALL);
         TestBatches.append(log, 0, "deleted");
         log.flush();
@@ -337,7 +337,7 @@ class UnusualDirectoriesTest {
         assertEquals(cycles == 0 ? 1 : 0, killed.pendingRemovals());
         killed.abandon();
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
-            assertEquals(5, store.life().beginIncarnation(6));
+            assertEquals(5, store.replicas().life().beginIncarnation(6));
         }
     }
 
@@ -347,7 +347,7 @@ class UnusualDirectoriesTest {
     void shouldNotCountAsIntactWhenAClosedLogWasEmptied(boolean isGone) throws IOException {
         final TopicPartition partition = new TopicPartition("orders", 0);
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
-            store.life().beginIncarnation(5);
+            store.replicas().life().beginIncarnation(5);
             TestBatches.append(store.openLog(partition, new UUID(4, 4), SMALL), 0, "gone");
         }
         try (Stream<Path> files = Files.list(directory.resolve("orders-0"))) {
@@ -359,11 +359,11 @@ class UnusualDirectoriesTest {
             Files.delete(directory.resolve("orders-0"));
         }
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
-            assertEquals(6, store.life().beginIncarnation(6));
+            assertEquals(6, store.replicas().life().beginIncarnation(6));
             assertEquals(0, store.openLog(partition, new UUID(4, 4), SMALL).logEndOffset());
         }
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
-            assertEquals(6, store.life().beginIncarnation(7));
+            assertEquals(6, store.replicas().life().beginIncarnation(7));
         }
     }
 
@@ -372,7 +372,7 @@ class UnusualDirectoriesTest {
     void shouldQuarantineAReplicaWithoutATopicId() throws IOException {
         final TopicPartition partition = new TopicPartition("orders", 0);
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
-            store.life().bind("cluster", 1);
+            store.replicas().life().bind("cluster", 1);
             TestBatches.append(store.openLog(partition, new UUID(4, 4), SMALL), 0, "a");
         }
         Files.delete(directory.resolve("tidemark.clean-stop"));
@@ -393,7 +393,7 @@ class UnusualDirectoriesTest {
         final TopicPartition partition = new TopicPartition("orders", 0);
         final UUID topic = new UUID(4, 4);
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
-            store.life().bind("cluster", 1);
+            store.replicas().life().bind("cluster", 1);
             TestBatches.append(store.openLog(partition, topic, SMALL), 0, "gone");
         }
         final Path log = directory.resolve("orders-0");

@@ -173,7 +173,7 @@ class WaitingAppendTest {
         try (Log log = openFull()) {
             log.flush();
             final Producer producer = produce(log, 1);
-            log.suspect(new InternalError());
+            log.replica().suspect(new InternalError());
             assertEquals(StorageException.class, producer.failure().getClass());
         }
     }

@@ -119,15 +119,17 @@ final class BrokerLifecycle {
         BrokerAgents.Dependencies dependencies = SystemDependencies.ofBroker(config, security, limits, stores, disk);
         LogStore opened = BrokerAgents.openStore(config, dependencies);
         store = opened;
-        config = config.with(BrokerSetting.COORDINATION, embedded.start(shared.isEmpty(), opened.life(), disk));
+        config = config.with(
+                BrokerSetting.COORDINATION,
+                embedded.start(shared.isEmpty(), opened.replicas().life(), disk));
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
-        config = DefaultRetention.resolve(config, opened.life());
+        config = DefaultRetention.resolve(config, opened.replicas().life());
         recoverLogs(opened);
         Optional<EnsembleWaits> ensemble = embedded.member(uri).map(member -> new EnsembleWaits(config, member));
         ensemble.ifPresent(EnsembleWaits::quorumAtStart);
         checkStart();
         Coordination coordination = shared.orElseGet(() -> openCoordination(uri));
-        if (opened.life().identity().clusterId().isEmpty()) {
+        if (opened.replicas().life().identity().clusterId().isEmpty()) {
             ensemble.ifPresent(waits -> waits.metadata(coordination, nanoClock, this::checkStart));
         }
         // The timeout excludes recovery, whose duration depends on the amount of data.
@@ -473,11 +475,11 @@ final class BrokerLifecycle {
     /** Without this thread, the maintenance thread runs the background fsyncs. */
     private void startFlushes(BrokerAgents created) {
         ThreadParker parker = new ThreadParker();
-        FlushAgent agent = new FlushAgent(threadName("flush"), created.store()::startLateFlushes);
+        FlushAgent agent = new FlushAgent(threadName("flush"), created.store().replicas()::startLateFlushes);
         agent.wakeUp(parker::wakeUp);
         flushThread = startThread(
                 agent.roleName(), agent, new ParkIdle(parker::idle), heap::hasRoom, errorsOf("the flush thread"));
-        created.store().flushOn(agent);
+        created.store().replicas().flushOn(agent);
     }
 
     private void startMaintenance(BrokerAgents created) {

@@ -3,7 +3,7 @@ package io.tidemark.broker;
 import io.tidemark.broker.internal.BrokerSetting;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.StoreLife;
+import io.tidemark.log.replica.BrokerLife;
 import java.time.Duration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,7 +15,7 @@ final class DefaultRetention {
     private DefaultRetention() {}
 
     /** Records a given retention, and returns the configuration to run with. */
-    static BrokerConfig resolve(BrokerConfig config, StoreLife directory) {
+    static BrokerConfig resolve(BrokerConfig config, BrokerLife directory) {
         Duration standard = BrokerSetting.RETENTION_AGE.defaultValue();
         Duration configured = config.retentionAge();
         try {

@@ -7,8 +7,8 @@ import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.internal.support.Uninterruptibly;
-import io.tidemark.log.StoreLife;
 import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.replica.BrokerLife;
 import io.tidemark.move.Store;
 import io.tidemark.text.LogText;
 import java.io.IOException;
@@ -71,7 +71,7 @@ final class EmbeddedCoordination {
      *
      * @param opensStore false if the host has passed in a client
      */
-    String start(boolean opensStore, StoreLife directory, FileSystem files) {
+    String start(boolean opensStore, BrokerLife directory, FileSystem files) {
         // Reading it again may wait for the disk.
         Optional<String> bound = directory.identity().clusterId();
         clusterId = () -> bound.or(() -> directory.identity().clusterId());

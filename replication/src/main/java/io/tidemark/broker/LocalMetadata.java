@@ -29,7 +29,7 @@ final class LocalMetadata {
         }
         Path directory = realPath(config.dataDirectory()).resolve(DIRECTORY);
         String uri = LocalUri.of(directory);
-        Optional<String> clusterId = store.life().identity().clusterId();
+        Optional<String> clusterId = store.replicas().life().identity().clusterId();
         if (clusterId.isPresent() && !new SystemFileSystem().exists(directory.resolve(JOURNAL))) {
             throw new BrokerStartException("data directory belongs to a cluster whose metadata it does not hold:"
                     + " dataDirectory=" + config.dataDirectory() + ", clusterId=" + clusterId.get() + ", missing="

@@ -8,7 +8,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.image.Endpoint;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.transport.TransportFactory;
 import java.nio.file.Path;

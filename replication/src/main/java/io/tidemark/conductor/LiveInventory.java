@@ -4,7 +4,7 @@ import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.image.TopicState;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.StoreLife;
+import io.tidemark.log.replica.BrokerLife;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.ReplicaMetadata;
@@ -58,7 +58,7 @@ record LiveInventory(
     }
 
     /** Also begins an incarnation, so that any later loss invalidates the new ISR entries. */
-    Inventory complete(StoreLife life, LogScan scan, Set<UUID> deletedTopics) {
+    Inventory complete(BrokerLife life, LogScan scan, Set<UUID> deletedTopics) {
         Map<PartitionId, LogSummary> logs = new LinkedHashMap<>();
         scan.logs().forEach(log -> logs.put(log.id(), log));
         replicas.forEach((id, seen) -> logs.put(id, merge(id, logs.get(id), seen)));
@@ -82,7 +82,7 @@ record LiveInventory(
     }
 
     /** A full disk must not stop the repair. The incarnation in which this process has served is still accurate. */
-    private boolean beginIncarnation(StoreLife life) {
+    private boolean beginIncarnation(BrokerLife life) {
         try {
             life.beginIncarnation(Math.max(counted, life.previousIncarnation()) + 1);
             return true;

@@ -12,12 +12,12 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
-import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.StoreLife;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.replica.BrokerLife;
+import io.tidemark.log.replica.MetadataCheckpoint;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.metadata.Inventory;
@@ -132,12 +132,12 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         this.producerMemory = producerMemory;
         this.nanoClock = nanoClock;
         this.commands = new ConductorQueue(name, ConductorQueue.CAPACITY);
-        this.clusterId = store.life().identity().clusterId();
-        this.controllerEpoch = store.life().highestControllerEpoch();
-        this.incarnation = store.life().previousIncarnation();
-        this.metadataCheckpoint = store.life().metadataCheckpoint();
-        this.checkpointBrokers = store.life().checkpointBrokers();
-        store.life().deletedTopics().forEach(deletedTopics::add);
+        this.clusterId = store.replicas().life().identity().clusterId();
+        this.controllerEpoch = store.replicas().life().highestControllerEpoch();
+        this.incarnation = store.replicas().life().previousIncarnation();
+        this.metadataCheckpoint = store.replicas().life().metadataCheckpoint();
+        this.checkpointBrokers = store.replicas().life().checkpointBrokers();
+        store.replicas().life().deletedTopics().forEach(deletedTopics::add);
     }
 
     public void wakeUp(Runnable task) {
@@ -223,10 +223,10 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
      */
     public void checkpoint() {
         tryCheckpoint(() -> {
-            store.life().recordControllerEpoch(controllerEpoch);
-            store.life().saveMetadataCheckpoint(metadataCheckpoint, checkpointBrokers);
+            store.replicas().life().recordControllerEpoch(controllerEpoch);
+            store.replicas().life().saveMetadataCheckpoint(metadataCheckpoint, checkpointBrokers);
             if (handles.values().stream().anyMatch(handle -> handle.gauge().highWatermark() >= 0)) {
-                store.checkpointHighWatermarks(this::highWatermarks);
+                store.replicas().checkpointHighWatermarks(this::highWatermarks);
             }
             saveDeletions();
         });
@@ -245,7 +245,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     private void saveDeletions() {
         if (areDeletionsUnsaved) {
-            store.life().recordDeletedTopics(List.copyOf(deletedTopics.all()));
+            store.replicas().life().recordDeletedTopics(List.copyOf(deletedTopics.all()));
             areDeletionsUnsaved = false;
         }
     }
@@ -309,13 +309,15 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         // Nothing at or above the last stable offset is deleted, and nothing at all before there is one.
         Log log = store.openReplica(topicPartition, topicId, logConfig, gauge);
         PartitionId id = new PartitionId(topicId, topicPartition.partition());
-        log.replicaRetention().compareWith(() -> TopicLogConfig.keptByOthers(image.get(), id, brokerId, seenDefaults));
+        log.replica()
+                .retention()
+                .compareWith(() -> TopicLogConfig.keptByOthers(image.get(), id, brokerId, seenDefaults));
         ProducerTable producers = new ProducerTable(producerMemory);
         try {
             // Checked after the open, which may be what finds the loss.
             if (mayLackRecords) {
-                store.life().forgetLoss(topicPartition);
-            } else if (store.life().lostLogs().contains(topicPartition)) {
+                store.replicas().life().forgetLoss(topicPartition);
+            } else if (store.replicas().life().lostLogs().contains(topicPartition)) {
                 throw new LostLogException(topicPartition);
             }
             isReplaying = true;
@@ -327,7 +329,8 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
         } finally {
             isReplaying = false;
         }
-        LogHandle handle = new LogHandle(log, producers, store.checkpointedHighWatermark(topicPartition), gauge);
+        LogHandle handle =
+                new LogHandle(log, producers, store.replicas().checkpointedHighWatermark(topicPartition), gauge);
         handles.put(topicPartition, handle);
         return handle;
     }
@@ -348,19 +351,19 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     @Override
     public CompletionStage<Void> recordLoss() {
         return run(() -> {
-            store.life().recordLoss();
+            store.replicas().life().recordLoss();
             return null;
         });
     }
 
     @Override
     public void recordLoss(TopicPartition topicPartition) {
-        commands.execute(() -> store.life().recordLoss(topicPartition));
+        commands.execute(() -> store.replicas().life().recordLoss(topicPartition));
     }
 
     @Override
     public void forgetLoss(TopicPartition topicPartition) {
-        commands.execute(() -> store.life().forgetLoss(topicPartition));
+        commands.execute(() -> store.replicas().life().forgetLoss(topicPartition));
     }
 
     @Override
@@ -399,7 +402,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     @Override
     public boolean ignoresCase() {
-        return store.fileNames().ignoresCase();
+        return store.replicas().fileNames().ignoresCase();
     }
 
     @Override
@@ -426,8 +429,8 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
                 // Its latest leader epoch is unknown.
                 return false;
             }
-            boolean wasRebuilt = StoreRollback.isRebuiltBetween(log.latestEpoch(), leaderEpoch);
-            if (log.latestEpoch() >= leaderEpoch || wasRebuilt) {
+            boolean wasRebuilt = StoreRollback.isRebuiltBetween(log.replica().latestEpoch(), leaderEpoch);
+            if (log.replica().latestEpoch() >= leaderEpoch || wasRebuilt) {
                 log.close();
                 return false;
             }
@@ -444,19 +447,19 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     public CompletionStage<Boolean> quarantine(TopicPartition topicPartition, UUID topicId, boolean isReplaced) {
         return run(() -> {
             forgetHandle(topicPartition, topicId);
-            return store.quarantine(topicPartition, topicId, isReplaced);
+            return store.replicas().quarantine(topicPartition, topicId, isReplaced);
         });
     }
 
     @Override
     public CompletionStage<Integer> deleteStrays(Set<UUID> topicIds) {
-        return run(() -> store.deleteStrays(topicIds));
+        return run(() -> store.replicas().deleteStrays(topicIds));
     }
 
     /** Describes all logs. No lane may write to them. */
     CompletionStage<Inventory> inventory(LiveInventory known) {
         return run(() -> {
-            store.life().bind(known.clusterId(), brokerId);
+            store.replicas().life().bind(known.clusterId(), brokerId);
             clusterId = Optional.of(known.clusterId());
             checkpoint();
             Map<TopicPartition, Log> open = new HashMap<>();
@@ -467,7 +470,8 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
                     handle.log().flush();
                 }
             });
-            Inventory found = known.complete(store.life(), LogScan.of(store, logConfig, open), deletedTopics.all());
+            Inventory found =
+                    known.complete(store.replicas().life(), LogScan.of(store, logConfig, open), deletedTopics.all());
             incarnation = found.incarnation();
             return found;
         });
@@ -479,7 +483,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
             for (TopicPartition log : store.existing()) {
                 Optional<UUID> topicId = store.topicIdOf(log)
                         .filter(id -> ids.contains(new PartitionId(id, log.partition()).toString()));
-                if (topicId.isPresent() && store.quarantine(log, topicId.get(), false)) {
+                if (topicId.isPresent() && store.replicas().quarantine(log, topicId.get(), false)) {
                     LOG.warn(
                             "Broker {} keeps the log that a rebuild has given up in its data directory, as {}.*-stray;"
                                     + " read it with 'tidemark log dump --records'",
@@ -503,7 +507,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     @Override
     public boolean mayBeCopy() {
-        return store.life().mayBeCopy();
+        return store.replicas().life().mayBeCopy();
     }
 
     /** Sets what stores the faults of logs before an incarnation begins. Must be called before the first one. */
@@ -514,7 +518,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     @Override
     public CompletionStage<Kept> beginIncarnation(String cluster, long next, boolean missedCheckpoints) {
         return run(() -> {
-                    store.life().bind(cluster, brokerId);
+                    store.replicas().life().bind(cluster, brokerId);
                     clusterId = Optional.of(cluster);
                     return reportAndBegin(next, missedCheckpoints, new HashSet<>());
                 })
@@ -523,7 +527,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
 
     /** Repeats until no further log has failed during the report. Each log is reported once. */
     private CompletionStage<Kept> reportAndBegin(long next, boolean missedCheckpoints, Set<TopicPartition> tried) {
-        StoreLife life = store.life();
+        BrokerLife life = store.replicas().life();
         Map<TopicPartition, RoleDriver.Fault> faults = new LinkedHashMap<>();
         life.corruptLogs().forEach(log -> faults.put(log, RoleDriver.Fault.REJECTED));
         life.lostLogs().forEach(log -> faults.put(log, RoleDriver.Fault.LOST));
@@ -559,7 +563,7 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     public void controllerEpochSeen(long epoch) {
         if (epoch > controllerEpoch) {
             controllerEpoch = epoch;
-            commands.execute(() -> tryCheckpoint(() -> store.life().recordControllerEpoch(epoch)));
+            commands.execute(() -> tryCheckpoint(() -> store.replicas().life().recordControllerEpoch(epoch)));
         }
     }
 
@@ -578,8 +582,8 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     public void saveMetadataCheckpoint(MetadataCheckpoint checkpoint) {
         checkpointBrokers = List.copyOf(seenDefaults.keySet());
         metadataCheckpoint = checkpoint;
-        commands.execute(
-                () -> tryCheckpoint(() -> store.life().saveMetadataCheckpoint(metadataCheckpoint, checkpointBrokers)));
+        commands.execute(() -> tryCheckpoint(
+                () -> store.replicas().life().saveMetadataCheckpoint(metadataCheckpoint, checkpointBrokers)));
     }
 
     private <T extends @Nullable Object> CompletionStage<T> run(Supplier<T> action) {

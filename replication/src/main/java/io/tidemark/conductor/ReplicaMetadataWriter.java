@@ -66,12 +66,12 @@ final class ReplicaMetadataWriter {
 
     /** Never replaces newer values, or a file in an unsupported format. */
     private void write(TopicPartition partition, ReplicaMetadata metadata) {
-        Optional<String> saved = store.replicaMetadata(partition);
+        Optional<String> saved = store.replicas().replicaMetadata(partition);
         Optional<ReplicaMetadata> updated = saved.isEmpty()
                 ? Optional.of(metadata)
                 : saved.flatMap(ReplicaMetadata::decode)
                         .flatMap(old -> Optional.of(old.updatedBy(metadata)).filter(next -> !next.equals(old)));
-        updated.ifPresent(
-                next -> store.saveReplicaMetadata(partition, metadata.topic().topicId(), next.encode()));
+        updated.ifPresent(next ->
+                store.replicas().saveReplicaMetadata(partition, metadata.topic().topicId(), next.encode()));
     }
 }

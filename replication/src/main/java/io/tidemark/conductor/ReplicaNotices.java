@@ -34,7 +34,7 @@ final class ReplicaNotices {
             add(Kind.CORRUPT, partition, handle.log().logStartOffset(), toOffset);
         }
         PartitionState state = partition.state();
-        Eviction eviction = handle.log().replicaRetention().eviction();
+        Eviction eviction = handle.log().replica().retention().eviction();
         if (eviction != null && state.isPreferredYielding() && state.yieldedBy().equals(self)) {
             add(Kind.EVICTED, partition, eviction.fromOffset(), eviction.toOffset());
         }

@@ -357,7 +357,7 @@ final class RoleDriver {
             slot.isCorrupt = isCorruption(cause);
             slot.staysOffline = cause instanceof InvariantException;
             boolean mayLackRecords = slot.isCorrupt
-                    || slot.handle.log().replicaRetention().mayHaveLostRecords()
+                    || slot.handle.log().replica().retention().mayHaveLostRecords()
                     || (cause instanceof InvariantException violation && violation.mayLackRecords());
             slot.fault = mayLackRecords ? Fault.LOST : Fault.UNAVAILABLE;
             slot.needsEpoch = !slot.staysOffline;

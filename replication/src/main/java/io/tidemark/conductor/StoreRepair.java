@@ -7,7 +7,7 @@ import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.internal.support.LocalUri;
-import io.tidemark.log.MetadataCheckpoint;
+import io.tidemark.log.replica.MetadataCheckpoint;
 import io.tidemark.metadata.InventoryJson;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;

@@ -3,7 +3,7 @@ package io.tidemark.controller;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicState;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.tidemark.fetch;
 
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
-import io.tidemark.log.ReplicaRetention;
+import io.tidemark.log.replica.ReplicaRetention;
 import io.tidemark.wire.sbe.FetchReplyEncoder;
 
 /**
@@ -36,7 +36,7 @@ final class AgeReports {
 
     /** Reports on the segment from which the reply has batches. */
     static void encodeCopied(FetchReplyEncoder.PartitionsEncoder reply, Log log, long fetchOffset, LogSlice batches) {
-        ReplicaRetention.Ages ages = log.replicaRetention().agesAt(batches.baseOffset());
+        ReplicaRetention.Ages ages = log.replica().retention().agesAt(batches.baseOffset());
         reply.agedBelow(ages.toOffset())
                 .ageMs(ages.lastAgeMs())
                 .firstAgeMs(fetchOffset <= ages.fromOffset() ? ages.firstAgeMs() : 0);
@@ -49,7 +49,7 @@ final class AgeReports {
      * @param sentEndOffset the follower's log end offset after this reply
      */
     void encodeNext(FetchReplyEncoder.PartitionsEncoder reply, Log log, long sentEndOffset) {
-        ReplicaRetention.Ages ages = log.replicaRetention().agesAt(nextOffset);
+        ReplicaRetention.Ages ages = log.replica().retention().agesAt(nextOffset);
         reply.agedBelow(ages.toOffset()).ageMs(ages.lastAgeMs());
         lastOffset = nextOffset;
         if (sentEndOffset >= ages.toOffset()) {

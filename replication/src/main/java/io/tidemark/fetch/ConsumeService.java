@@ -1,13 +1,13 @@
 package io.tidemark.fetch;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.MissingSegmentException;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.wire.AbortedRanges;
 import io.tidemark.wire.ErrorCode;
@@ -447,7 +447,7 @@ public final class ConsumeService {
         if (epoch < 0 || epoch >= partition.leaderEpoch()) {
             return null;
         }
-        EpochEnd end = partition.log.endOffsetForEpoch(epoch);
+        EpochEnd end = partition.log.replica().endOffsetForEpoch(epoch);
         boolean isUnknown = end.epoch() != epoch && end.epoch() != Log.NO_EPOCH;
         return isUnknown || end.endOffset() < consume.fetchOffset ? end : null;
     }

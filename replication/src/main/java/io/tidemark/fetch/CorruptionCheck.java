@@ -1,12 +1,12 @@
 package io.tidemark.fetch;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.RecordBatch;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.partition.PartitionLeader;
 import org.jspecify.annotations.Nullable;
 
@@ -96,7 +96,7 @@ final class CorruptionCheck {
         if (leader != null && epoch == partition.leaderEpoch() && batch.baseOffset() >= leader.epochStartOffset()) {
             return true;
         }
-        if (epoch < 0 || epoch > log.latestEpoch()) {
+        if (epoch < 0 || epoch > log.replica().latestEpoch()) {
             return false;
         }
         if (batch.isLost()) {
@@ -104,8 +104,8 @@ final class CorruptionCheck {
             return true;
         }
         // A log from Kafka may not know its earliest epochs.
-        EpochEnd own = log.endOffsetForEpoch(epoch);
-        EpochEnd before = log.endOffsetForEpoch(epoch - 1);
+        EpochEnd own = log.replica().endOffsetForEpoch(epoch);
+        EpochEnd before = log.replica().endOffsetForEpoch(epoch - 1);
         return (own.epoch() == Log.NO_EPOCH || own.endOffset() > batch.baseOffset())
                 && (before.epoch() == Log.NO_EPOCH || before.endOffset() < batch.nextOffset());
     }

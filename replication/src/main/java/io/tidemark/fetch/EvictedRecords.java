@@ -1,7 +1,7 @@
 package io.tidemark.fetch;
 
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.log.retention.Eviction;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.partition.PartitionLeader;
@@ -51,8 +51,8 @@ public final class EvictedRecords {
                 || fetch.session.broker != leader.state().assignment().get(0)) {
             return;
         }
-        boolean isLower =
-                fetch.kept.yieldsAboveBytes < partition.log.replicaRetention().limitBytes();
+        boolean isLower = fetch.kept.yieldsAboveBytes
+                < partition.log.replica().retention().limitBytes();
         boolean wouldYield = isLower && partition.log.logStartOffset() < fetch.kept.logStartOffset;
         leader.onPreferredChecked(fetch.session.incarnation, wouldYield);
     }
@@ -64,7 +64,7 @@ public final class EvictedRecords {
     public static boolean mayYield(ServedPartition partition) {
         PartitionLeader leader = partition.leader();
         if (leader == null
-                || partition.log.replicaRetention().eviction() == null
+                || partition.log.replica().retention().eviction() == null
                 || !leader.state().hasMinIsr()) {
             return false;
         }
@@ -90,9 +90,10 @@ public final class EvictedRecords {
      */
     static EpochEnd endOfLastEpoch(ServedPartition partition, FetchEntry fetch) {
         int epoch = fetch.lastFetchedEpoch;
-        EpochEnd end = partition.log.endOffsetForEpoch(epoch);
-        Eviction eviction =
-                end.epoch() == Log.NO_EPOCH ? partition.log.replicaRetention().eviction() : null;
+        EpochEnd end = partition.log.replica().endOffsetForEpoch(epoch);
+        Eviction eviction = end.epoch() == Log.NO_EPOCH
+                ? partition.log.replica().retention().eviction()
+                : null;
         PartitionLeader leader = partition.leader();
         if (eviction == null || leader == null) {
             return end;
@@ -111,7 +112,7 @@ public final class EvictedRecords {
 
     /** A follower whose own settings are no higher does not count, because it will delete those records too. */
     private static boolean keepsAny(ServedPartition partition, FetchEntry fetch) {
-        Eviction eviction = partition.log.replicaRetention().eviction();
+        Eviction eviction = partition.log.replica().retention().eviction();
         RetentionRules defaults = Objects.requireNonNullElse(fetch.session.defaults, RetentionRules.KEEP_NONE);
         return eviction != null
                 && (fetch.kept.limitBytes > eviction.limitBytes()

@@ -1,6 +1,6 @@
 package io.tidemark.fetch;
 
-import io.tidemark.log.EpochEnd;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.ReplicaStorage;

@@ -2,12 +2,12 @@ package io.tidemark.fetch;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.partition.FetchCheck;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
@@ -354,7 +354,7 @@ public final class FetchService {
             return ErrorCode.OFFSET_OUT_OF_RANGE;
         }
         // Fast path: the latest epoch ends at the log end, so no epoch lookup is needed.
-        boolean diverges = last == log.latestEpoch()
+        boolean diverges = last == log.replica().latestEpoch()
                 ? PartitionLeader.diverges(last, entry.fetchOffset, last, log.logEndOffset())
                 : diverges(entry, EvictedRecords.endOfLastEpoch(partition, entry));
         return diverges ? ErrorCode.DIVERGED : ErrorCode.NONE;

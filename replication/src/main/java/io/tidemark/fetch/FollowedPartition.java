@@ -160,7 +160,7 @@ public final class FollowedPartition {
      * @param leaderDefaults null if they are unknown
      */
     long yieldsAboveBytes(@Nullable RetentionRules leaderDefaults) {
-        Eviction eviction = log.replicaRetention().eviction();
+        Eviction eviction = log.replica().retention().eviction();
         if (eviction == null) {
             return Long.MAX_VALUE;
         }

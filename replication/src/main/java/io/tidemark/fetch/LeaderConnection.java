@@ -483,7 +483,7 @@ final class LeaderConnection implements ConnectionHandler {
                 .cleanedOffset(partition.reportedCleanedOffset)
                 .logStartOffset(partition.reportedLogStart)
                 .yieldsAboveBytes(partition.yieldsAboveBytes(registration == null ? null : registration.retention()))
-                .limitBytes(partition.log.replicaRetention().limitBytes())
+                .limitBytes(partition.log.replica().retention().limitBytes())
                 .diskFull((short) (partition.isDiskFull ? 1 : 0))
                 .hasReaders((short) (partition.reads().onFetch(nowNs) ? 1 : 0))
                 .lastFetchedEpoch(lastEpoch < 0 ? EpochHistory.NO_EPOCH : lastEpoch);

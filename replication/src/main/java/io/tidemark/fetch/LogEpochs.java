@@ -13,7 +13,7 @@ public record LogEpochs(Log log) implements EpochHistory {
 
     @Override
     public EpochEnd endOffsetForEpoch(int epoch) {
-        io.tidemark.log.EpochEnd end = log.endOffsetForEpoch(epoch);
+        io.tidemark.log.replica.shared.EpochEnd end = log.replica().endOffsetForEpoch(epoch);
         return new EpochEnd(end.epoch(), end.endOffset());
     }
 
@@ -22,11 +22,11 @@ public record LogEpochs(Log log) implements EpochHistory {
      * replaces any other that starts at the same offset.
      */
     static int lastBatchEpoch(Log log) {
-        int latest = log.latestEpoch();
+        int latest = log.replica().latestEpoch();
         if (latest == Log.NO_EPOCH || log.logStartOffset() == log.logEndOffset()) {
             return NO_EPOCH;
         }
-        io.tidemark.log.EpochEnd before = log.endOffsetForEpoch(latest - 1);
+        io.tidemark.log.replica.shared.EpochEnd before = log.replica().endOffsetForEpoch(latest - 1);
         return before.endOffset() < log.logEndOffset() ? latest : before.epoch();
     }
 }

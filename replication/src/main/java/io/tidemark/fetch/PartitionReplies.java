@@ -22,7 +22,7 @@ final class PartitionReplies {
         long logStartOffset = partition == null ? -1 : partition.log.logStartOffset();
         long partitionStart = partition == null ? -1 : partition.partitionStartOffset();
         Eviction eviction =
-                partition == null ? null : partition.log.replicaRetention().eviction();
+                partition == null ? null : partition.log.replica().retention().eviction();
         if (partition != null && entry.discardsLog() && EvictedRecords.mayYield(partition)) {
             // A log cannot be extended at its start, so the follower waits for the leader that has the older records.
             entry.code = ErrorCode.NOT_LEADER;

@@ -111,7 +111,7 @@ final class ReplyApplier {
 
     private static void adoptTombstoneLimits(FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p) {
         partition.leaderTombstoneLimit = Math.max(0, p.tombstoneLimit());
-        partition.log.inheritTombstoneRemoval(Math.max(0, p.removedBelow()));
+        partition.log.replica().inheritTombstoneRemoval(Math.max(0, p.removedBelow()));
     }
 
     /** Appends the batches that were requested from {@code start}. Returns false if the partition must back off. */
@@ -127,7 +127,7 @@ final class ReplyApplier {
             return true;
         }
         if (p.firstAgeMs() > 0) {
-            partition.log.replicaRetention().beginSegment();
+            partition.log.replica().retention().beginSegment();
         }
         boolean ok =
                 fetcher.sink.onData(partition, buffer, index, p.payloadLength(), p.highWatermark(), p.logStartOffset());
@@ -150,10 +150,10 @@ final class ReplyApplier {
 
     private static void onPrefixConfirmed(FollowedPartition partition, FetchReplyDecoder.PartitionsDecoder p) {
         if (p.ageMs() > 0) {
-            partition.log.replicaRetention().adoptAge(p.agedBelow(), p.ageMs());
+            partition.log.replica().retention().adoptAge(p.agedBelow(), p.ageMs());
         }
         if (p.firstAgeMs() > 0) {
-            partition.log.replicaRetention().adoptFirstAge(p.firstAgeMs());
+            partition.log.replica().retention().adoptFirstAge(p.firstAgeMs());
         }
     }
 

@@ -56,7 +56,7 @@ public final class ServedPartition {
         this.transactions = transactions;
         this.owner = owner;
         this.openedEndOffset = log.logEndOffset();
-        compaction.onCleanedEverywhere(log.appliedTombstoneLimit());
+        compaction.onCleanedEverywhere(log.replica().appliedTombstoneLimit());
     }
 
     /** Returns the opaque object passed to the constructor. */
@@ -108,7 +108,7 @@ public final class ServedPartition {
 
     /** Returns the offset below which followers delete. It leaves out what this broker has only evicted (R36). */
     public long partitionStartOffset() {
-        return log.replicaRetention().partitionStartOffset();
+        return log.replica().retention().partitionStartOffset();
     }
 
     /** A follower hides what its leader has deleted. */
@@ -197,7 +197,7 @@ public final class ServedPartition {
         long followers = Math.min(cleanedByAll(state.assignment(), self), cleanedByAll(state.adding(), self));
         boolean hasRisen = compaction.onCleanedEverywhere(Math.min(log.cleanedOffset(), followers));
         if (hasRisen) {
-            log.limitTombstoneRemoval(compaction.tombstoneLimit());
+            log.replica().limitTombstoneRemoval(compaction.tombstoneLimit());
         }
         return hasRisen;
     }

@@ -1,6 +1,6 @@
 package io.tidemark.image;
 
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.partition.Durability;
 import io.tidemark.wire.PartitionLanes;

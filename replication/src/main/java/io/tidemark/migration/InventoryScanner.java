@@ -3,11 +3,11 @@ package io.tidemark.migration;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.StorageIdentity;
-import io.tidemark.log.StoreLife;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.LockHeldException;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.log.replica.BrokerLife;
+import io.tidemark.log.replica.shared.StorageIdentity;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.Condition;
 import io.tidemark.rebuild.LogScan;
@@ -44,7 +44,7 @@ final class InventoryScanner {
     }
 
     private static Inventory scan(Path directory, LogStore store) throws IOException {
-        StoreLife life = store.life();
+        BrokerLife life = store.replicas().life();
         StorageIdentity identity = life.identity();
         long incarnation = life.previousIncarnation();
         if (identity.clusterId().isEmpty() || identity.nodeId().isEmpty() || incarnation < 0) {

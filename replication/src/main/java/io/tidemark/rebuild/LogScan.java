@@ -1,11 +1,11 @@
 package io.tidemark.rebuild;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.metadata.Inventory.EpochStart;
 import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.Inventory.Sample;
@@ -43,7 +43,8 @@ public record LogScan(List<LogSummary> logs, List<String> unidentified) {
     private static LogSummary summarize(
             LogStore store, TopicPartition name, UUID topicId, LogConfig config, @Nullable Log open) {
         PartitionId id = new PartitionId(topicId, name.partition());
-        Optional<ReplicaMetadata> saved = store.replicaMetadata(name)
+        Optional<ReplicaMetadata> saved = store.replicas()
+                .replicaMetadata(name)
                 .flatMap(ReplicaMetadata::decode)
                 .filter(metadata -> metadata.topic().topicId().equals(topicId)
                         && metadata.topic().name().equals(name.topic()));
@@ -56,7 +57,7 @@ public record LogScan(List<LogSummary> logs, List<String> unidentified) {
                     id,
                     epochs,
                     log.logEndOffset(),
-                    store.checkpointedHighWatermark(name),
+                    store.replicas().checkpointedHighWatermark(name),
                     lost == 0 ? "" : "fsynced records are missing: offsets=" + lost,
                     saved,
                     samples(log, epochs));
@@ -69,9 +70,9 @@ public record LogScan(List<LogSummary> logs, List<String> unidentified) {
     private static List<EpochStart> epochs(Log log) {
         List<EpochStart> epochs = new ArrayList<>();
         long end = log.logEndOffset();
-        int epoch = log.latestEpoch();
+        int epoch = log.replica().latestEpoch();
         while (epoch >= 0 && end > log.logStartOffset()) {
-            EpochEnd previous = log.endOffsetForEpoch(epoch - 1);
+            EpochEnd previous = log.replica().endOffsetForEpoch(epoch - 1);
             long start = Math.max(previous.endOffset(), log.logStartOffset());
             if (start < end) {
                 epochs.add(new EpochStart(epoch, start));
@@ -98,7 +99,7 @@ public record LogScan(List<LogSummary> logs, List<String> unidentified) {
         }
         epochs.forEach(start -> offsets.add(start.offset()));
         for (EpochStart start : epochs.subList(Math.max(0, epochs.size() - 2), epochs.size())) {
-            long length = log.endOffsetForEpoch(start.epoch()).endOffset() - start.offset();
+            long length = log.replica().endOffsetForEpoch(start.epoch()).endOffset() - start.offset();
             for (long distance = 1; distance < length; distance *= 4) {
                 offsets.add(start.offset() + distance);
             }

@@ -25,7 +25,9 @@ class DefaultRetentionTest {
 
     private Duration withoutTheKey() {
         try (LogStore store = LogStore.open(directory, LogStoreConfig.builder().build())) {
-            return DefaultRetention.resolve(SingleBroker.config(directory).build(), store.life())
+            return DefaultRetention.resolve(
+                            SingleBroker.config(directory).build(),
+                            store.replicas().life())
                     .retentionAge();
         }
     }

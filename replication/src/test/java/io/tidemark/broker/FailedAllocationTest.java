@@ -49,7 +49,7 @@ class FailedAllocationTest {
             CompletableFuture<Boolean> failed = new CompletableFuture<>();
             lane.proxy().release(new PartitionId(new UUID(0, 0), 0), () -> {
                 OutOfMemoryError error = new OutOfMemoryError("injected");
-                LaneView.of(lane).forEach(replica -> replica.log().suspect(new InternalError(error)));
+                LaneView.of(lane).forEach(replica -> replica.log().replica().suspect(new InternalError(error)));
                 failed.complete(true);
                 if (resetsLane) {
                     throw error;

@@ -141,12 +141,12 @@ class TransactionRecoveryTest extends TransactionCase {
         BatchBuilder batch = new BatchBuilder(256).transactional(true);
         batch.append(System.currentTimeMillis(), null, value.getBytes(UTF_8));
         int length = batch.build(producerId, (short) 0, (int) log.logEndOffset());
-        log.append(batch.buffer(), 0, length, 0);
+        log.replica().append(batch.buffer(), 0, length, 0);
     }
 
     private static void append(Log log, TransactionMarker marker) {
         BatchBuilder batch = new BatchBuilder(TransactionMarker.BATCH_BYTES_MAX);
         marker.build(batch, System.currentTimeMillis());
-        log.append(batch.buffer(), 0, batch.length(), 0);
+        log.replica().append(batch.buffer(), 0, batch.length(), 0);
     }
 }

@@ -38,7 +38,7 @@ class ViolatedInvariantTest {
             cluster.close(2);
             cluster.close(1);
             withLog(cluster.directory(1), topicId, log -> {
-                log.startEpoch(50);
+                log.replica().startEpoch(50);
                 log.append(new byte[1]);
             });
 

@@ -17,7 +17,7 @@ import io.tidemark.coordination.ConnectionLostException;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Session;
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.PartitionId;

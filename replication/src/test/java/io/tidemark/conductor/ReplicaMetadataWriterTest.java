@@ -52,12 +52,12 @@ class ReplicaMetadataWriterTest {
             ReplicaMetadataWriter writer = new ReplicaMetadataWriter(store);
             writer.add(NAME, FIRST);
             writer.writeAll();
-            assertEquals(Optional.empty(), store.replicaMetadata(NAME));
+            assertEquals(Optional.empty(), store.replicas().replicaMetadata(NAME));
 
             Files.delete(file);
             Files.writeString(file, "corrupt");
             writer.writeAll();
-            assertEquals(Optional.of(FIRST.encode()), store.replicaMetadata(NAME));
+            assertEquals(Optional.of(FIRST.encode()), store.replicas().replicaMetadata(NAME));
         }
     }
 
@@ -71,6 +71,9 @@ class ReplicaMetadataWriterTest {
         ReplicaMetadataWriter writer = new ReplicaMetadataWriter(store);
         writer.add(NAME, metadata);
         writer.writeAll();
-        return store.replicaMetadata(NAME).flatMap(ReplicaMetadata::decode).orElseThrow();
+        return store.replicas()
+                .replicaMetadata(NAME)
+                .flatMap(ReplicaMetadata::decode)
+                .orElseThrow();
     }
 }

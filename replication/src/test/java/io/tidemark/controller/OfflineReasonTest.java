@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.LogEnd;
 import io.tidemark.image.TopicConfig;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

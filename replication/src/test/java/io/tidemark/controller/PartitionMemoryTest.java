@@ -9,7 +9,7 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.ClusterImage;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.VersionedState;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.StateVersion;
 import io.tidemark.wire.Schema;

@@ -24,11 +24,11 @@ class AgeReportsTest {
             BatchBuilder batch = new BatchBuilder(1000);
             batch.append(1, null, new byte[250]);
             int length = batch.build(-1, (short) -1, -1);
-            log.startEpoch(0);
+            log.replica().startEpoch(0);
             for (int i = 0; i < 6; i++) {
-                log.append(batch.buffer(), 0, length, 0);
+                log.replica().append(batch.buffer(), 0, length, 0);
             }
-            assertEquals(3, log.replicaRetention().agesAt(0).toOffset());
+            assertEquals(3, log.replica().retention().agesAt(0).toOffset());
 
             for (long sent = 1; sent <= log.logEndOffset(); sent++) {
                 assertTrue(reports.isPending(), "the reports ended before offset " + sent);

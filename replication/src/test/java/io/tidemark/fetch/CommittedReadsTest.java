@@ -71,14 +71,14 @@ class CommittedReadsTest {
             builder.transactional(true).control(false).reset();
             builder.append(0, null, new byte[20]);
             open.computeIfAbsent(producerId, id -> new ArrayList<>()).add((int) log.logEndOffset());
-            log.append(builder.buffer(), 0, builder.build(producerId, (short) 0, 0), 0);
+            log.replica().append(builder.buffer(), 0, builder.build(producerId, (short) 0, 0), 0);
         }
 
         void end(long producerId, boolean commits) {
             List<Integer> offsets = open.getOrDefault(producerId, List.of());
             long first = offsets.isEmpty() ? log.logEndOffset() : offsets.get(0);
             new TransactionMarker(producerId, (short) 0, commits, 1, first).build(builder, 0);
-            log.append(builder.buffer(), 0, builder.length(), 0);
+            log.replica().append(builder.buffer(), 0, builder.length(), 0);
             offsets.forEach(offset -> committed.set(offset, commits));
             open.remove(producerId);
         }

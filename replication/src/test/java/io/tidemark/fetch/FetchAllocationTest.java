@@ -174,7 +174,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
                 new PartitionLeader(ID, self, new LagLimit(Long.MAX_VALUE / 4, LagLimit.NO_LIMIT), this);
         leader.onBrokers(both, 0);
         PartitionState state = PartitionState.initial(List.of(1, FOLLOWER), both, 2, Durability.REPLICATED, 1);
-        log.startEpoch(state.leaderEpoch());
+        log.replica().startEpoch(state.leaderEpoch());
         leader.begin(state, 0, 0, 0, 0);
         partition.lead(leader, state.leaderEpoch());
         batch.append(1, null, new byte[100]);
@@ -198,7 +198,7 @@ class FetchAllocationTest implements LeaderDecisions, PartitionFaults {
         for (int i = 0; i < ROUNDS; i++) {
             consume();
             assertEquals(1, consumer.parked);
-            long end = log.append(batch.buffer(), 0, length, epoch) + 1;
+            long end = log.replica().append(batch.buffer(), 0, length, epoch) + 1;
             leader.onLogEnd(end, 0, end);
             fetches.onAppended(partition);
             assertEquals(1, fetches.serve(end));

@@ -3,7 +3,7 @@ package io.tidemark.fetch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.Schema;
 import java.util.List;

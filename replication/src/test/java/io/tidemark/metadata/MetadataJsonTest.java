@@ -9,7 +9,7 @@ import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.GrowthScope;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicState;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;

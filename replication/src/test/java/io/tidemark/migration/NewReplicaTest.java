@@ -52,15 +52,15 @@ class NewReplicaTest {
     }
 
     private Log create(LogStore store) {
-        store.life().bind("cluster", 1);
-        store.life().beginIncarnation(1);
+        store.replicas().life().bind("cluster", 1);
+        store.replicas().life().beginIncarnation(1);
         Log log = openLog(store);
         BatchBuilder batch = new BatchBuilder(256);
         batch.append(0, null, new byte[10]);
         int length = batch.build(-1, (short) -1, -1);
-        log.append(batch.buffer(), 0, length, 3);
-        log.append(batch.buffer(), 0, length, 5);
-        store.saveReplicaMetadata(NAME, TOPIC.topicId(), SAVED.encode());
+        log.replica().append(batch.buffer(), 0, length, 3);
+        log.replica().append(batch.buffer(), 0, length, 5);
+        store.replicas().saveReplicaMetadata(NAME, TOPIC.topicId(), SAVED.encode());
         return log;
     }
 
@@ -96,10 +96,11 @@ class NewReplicaTest {
             AtomicBoolean isBroken = new AtomicBoolean(true);
             disk.failAll(FaultyFileSystem.Call.FORCE, path -> isBroken.get(), new IOException("injected"));
             assertThrows(
-                    StorageException.class, () -> store.saveReplicaMetadata(NAME, TOPIC.topicId(), changed.encode()));
+                    StorageException.class,
+                    () -> store.replicas().saveReplicaMetadata(NAME, TOPIC.topicId(), changed.encode()));
             isBroken.set(false);
         }
-        store.saveReplicaMetadata(NAME, TOPIC.topicId(), changed.encode());
+        store.replicas().saveReplicaMetadata(NAME, TOPIC.topicId(), changed.encode());
         assertFalse(log.isFailed());
         disk.writeDurableImage(root.resolve("data"), root.resolve("image"));
         store.abandon();

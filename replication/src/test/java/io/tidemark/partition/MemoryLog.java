@@ -61,7 +61,7 @@ final class MemoryLog implements EpochHistory {
 
     @Override
     public EpochEnd endOffsetForEpoch(int epoch) {
-        io.tidemark.log.EpochEnd end = epochs.endOf(epoch, start, end());
+        io.tidemark.log.replica.shared.EpochEnd end = epochs.endOf(epoch, start, end());
         return new EpochEnd(end.epoch(), end.endOffset());
     }
 

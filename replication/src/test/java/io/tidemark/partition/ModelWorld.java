@@ -6,7 +6,7 @@ import io.tidemark.conductor.IsrWrites;
 import io.tidemark.conductor.controller.ControllerWrites;
 import io.tidemark.fetch.ReplyFilter;
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.wire.Schema;
 import java.util.ArrayList;

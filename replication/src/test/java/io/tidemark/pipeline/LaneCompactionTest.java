@@ -68,7 +68,7 @@ class LaneCompactionTest extends LaneFixture {
         assertEquals(RECORDS, produce(client, both, RECORDS).first());
         cluster.node(3).opener = path -> {
             Log log = Log.openSingleWriter(path, cluster.node(1).log(pid).config());
-            log.startEpoch(1);
+            log.replica().startEpoch(1);
             while (log.logEndOffset() <= RECORDS) {
                 log.append(new byte[] {2}, new byte[1]);
             }

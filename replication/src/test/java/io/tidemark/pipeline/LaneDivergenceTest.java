@@ -9,8 +9,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -432,9 +432,11 @@ class LaneDivergenceTest extends LaneFixture {
         for (int leader : new int[] {1, 2, 1}) {
             tellOnly(cluster.electing(pid, leader, 1, 2), pid, 1, 2);
         }
-        assertEquals(4, cluster.node(1).log(pid).latestEpoch());
-        assertEquals(new EpochEnd(0, 1), cluster.node(1).log(pid).endOffsetForEpoch(1));
-        assertEquals(new EpochEnd(Log.NO_EPOCH, 0), cluster.node(1).log(pid).endOffsetForEpoch(-1));
+        assertEquals(4, cluster.node(1).log(pid).replica().latestEpoch());
+        assertEquals(new EpochEnd(0, 1), cluster.node(1).log(pid).replica().endOffsetForEpoch(1));
+        assertEquals(
+                new EpochEnd(Log.NO_EPOCH, 0),
+                cluster.node(1).log(pid).replica().endOffsetForEpoch(-1));
 
         electUnclean(pid, 1);
         cluster.advanceMs(1000);

@@ -64,7 +64,7 @@ class LaneInvariantsTest extends LaneFixture {
 
     @Test
     void shouldNotLeadInAnEpochBelowThatOfTheLog() {
-        cluster.node(2).log(pid).startEpoch(7);
+        cluster.node(2).log(pid).replica().startEpoch(7);
 
         cluster.elect(pid, 2, 1, 2, 3);
 
@@ -81,7 +81,7 @@ class LaneInvariantsTest extends LaneFixture {
         long id = client.produce(pid, -1, ALL, "not on broker 3");
         cluster.run();
         assertFalse(client.isReplied(id));
-        cluster.node(1).log(pid).startEpoch(7);
+        cluster.node(1).log(pid).replica().startEpoch(7);
 
         // The join was stored, and the controller then began an epoch that this log may not lead.
         PartitionState stored = join.withLeader(join.leader(), join.isr(), List.of());

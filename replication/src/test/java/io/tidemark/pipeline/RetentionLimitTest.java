@@ -98,12 +98,12 @@ final class RetentionLimitTest {
             agent.checkpoint();
             assertTrue(log.logStartOffset() > 150, "start=" + log.logStartOffset());
             assertFalse(log.isFailed());
-            assertEquals(0, store.checkpointedHighWatermark(orders));
+            assertEquals(0, store.replicas().checkpointedHighWatermark(orders));
 
             disk.heal();
             agent.checkpoint();
-            assertEquals(200, store.checkpointedHighWatermark(orders));
-            assertEquals(7, store.life().highestControllerEpoch());
+            assertEquals(200, store.replicas().checkpointedHighWatermark(orders));
+            assertEquals(7, store.replicas().life().highestControllerEpoch());
         }
     }
 
@@ -131,18 +131,18 @@ final class RetentionLimitTest {
             agent.doWork();
             agent.checkpoint();
             assertEquals(7, agent.controllerEpoch());
-            assertEquals(-1, store.life().highestControllerEpoch());
+            assertEquals(-1, store.replicas().life().highestControllerEpoch());
 
             disk.heal();
             disk.failAll(FaultyFileSystem.Call.RENAME, file -> file.toString().contains("offset-checkpoint"), broken);
             agent.checkpoint();
-            assertEquals(7, store.life().highestControllerEpoch());
+            assertEquals(7, store.replicas().life().highestControllerEpoch());
 
             disk.heal();
             agent.checkpoint();
         }
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
-            assertEquals(20, store.checkpointedHighWatermark(orders));
+            assertEquals(20, store.replicas().checkpointedHighWatermark(orders));
             assertTrue(store.wasCleanlyStopped());
         }
     }

@@ -93,6 +93,6 @@ class TopicRetentionTest {
         BatchBuilder builder = new BatchBuilder(1024);
         builder.append(1, null, "x".getBytes(StandardCharsets.UTF_8));
         int length = builder.build(-1, (short) -1, -1);
-        log.append(builder.buffer(), 0, length, 1);
+        log.replica().append(builder.buffer(), 0, length, 1);
     }
 }

@@ -264,7 +264,7 @@ class InboundLimitsTest {
             BatchBuilder builder = new BatchBuilder(MIB);
             builder.append(1, null, new byte[MIB / 2]);
             int length = builder.build(-1, (short) -1, -1);
-            log.append(builder.buffer(), 0, length, 0);
+            log.replica().append(builder.buffer(), 0, length, 0);
             LogSlice[] slices = {new LogSlice()};
             for (int i = 0; i < 200; i++) {
                 assertTrue(log.read(0, 1, 1, slices[0]));

@@ -79,7 +79,7 @@ class SliceSendTest {
             builder.reset();
             builder.append(1, null, value);
             final int length = builder.build(-1, (short) -1, -1);
-            log.append(builder.buffer(), 0, length, 0);
+            log.replica().append(builder.buffer(), 0, length, 0);
         }
         final LogSlice slice = new LogSlice();
         for (int i = 0; i < BATCHES; i++) {

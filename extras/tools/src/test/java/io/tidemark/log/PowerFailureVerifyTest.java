@@ -60,14 +60,14 @@ class PowerFailureVerifyTest {
     void shouldAcceptABrokersDirectory() throws IOException {
         TopicPartition orders = new TopicPartition("orders", 0);
         walk(store -> {
-            store.life().bind("cluster-a", 1);
-            store.life().beginIncarnation(store.life().previousIncarnation() + 2);
+            store.replicas().life().bind("cluster-a", 1);
+            store.replicas().life().beginIncarnation(store.replicas().life().previousIncarnation() + 2);
             Log log = store.openReplica(orders, new UUID(1, 1), CONFIG, () -> 0);
             append(log, 7);
-            store.checkpointHighWatermarks(() -> Map.of(orders, log.logEndOffset()));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(orders, log.logEndOffset()));
             log.flush();
             append(log, 12);
-            store.checkpointHighWatermarks(() -> Map.of(orders, log.logEndOffset()));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(orders, log.logEndOffset()));
             store.maintain();
         });
     }

@@ -46,7 +46,7 @@ class CompactedLogCommandTest {
                     ("key" + i % 5).getBytes(UTF_8),
                     ((i < 75 ? "stale" : "fresh") + "v".repeat(90)).getBytes(UTF_8));
             batch.append(1000 - i, "deleted".getBytes(UTF_8), null);
-            log.append(batch.buffer(), 0, batch.build(7, (short) 0, 2 * i), i / 30);
+            log.replica().append(batch.buffer(), 0, batch.build(7, (short) 0, 2 * i), i / 30);
         }
     }
 
@@ -106,7 +106,7 @@ class CompactedLogCommandTest {
     void shouldAcceptGapsButReportMissingSegment() throws IOException {
         try (Log log = Log.openSingleWriter(data, CONFIG)) {
             fill(log);
-            log.producers().scheduleSnapshot(160, into -> into.onBatch(7, (short) 0, 158, 158, 160, 921));
+            log.replica().producers().scheduleSnapshot(160, into -> into.onBatch(7, (short) 0, 158, 158, 160, 921));
             log.compact();
         }
         assertValid();
@@ -125,7 +125,7 @@ class CompactedLogCommandTest {
             leader.forEachBatch(0, Long.MAX_VALUE, batch -> {
                 byte[] copy = new byte[batch.sizeInBytes()];
                 batch.buffer().getBytes(batch.index(), copy);
-                follower.appendReplicated(Buffers.wrap(copy), 0, copy.length, batch.leaderEpoch());
+                follower.replica().appendReplicated(Buffers.wrap(copy), 0, copy.length, batch.leaderEpoch());
             });
         }
         assertValid();

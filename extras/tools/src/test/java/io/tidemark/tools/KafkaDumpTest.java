@@ -37,11 +37,12 @@ class KafkaDumpTest {
                 byte[] value = ("text ".repeat(40) + i).getBytes(StandardCharsets.UTF_8);
                 builder.append(1_700_000_000_000L + 10L * i - i % 7 * 30L, null, value);
             }
-            log.append(builder.buffer(), 0, builder.build(7, (short) 1, 3 * i), leaderEpoch);
+            log.replica().append(builder.buffer(), 0, builder.build(7, (short) 1, 3 * i), leaderEpoch);
         }
         // Write a producer snapshot, as a broker does.
         long end = log.logEndOffset();
-        log.producers()
+        log.replica()
+                .producers()
                 .scheduleSnapshot(end, into -> into.onBatch(7, (short) 1, 297, end - 3, end, 1_700_000_000_000L));
     }
 

@@ -104,13 +104,13 @@ class LogDumpCommandTest {
                     utf8("zip".repeat(50)),
                     new RecordHeaders().add("a", utf8("1")).add("b", null));
             builder.append(6, utf8("tombstone"), null);
-            log.append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), 0);
+            log.replica().append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), 0);
             builder.compression(Compression.NONE)
                     .transactional(true)
                     .control(true)
                     .reset();
             builder.append(7, new byte[] {0, 0, 0, 1}, new byte[] {0, 0, 0, 0, 0, 3});
-            log.append(builder.buffer(), 0, builder.build(7, (short) 0, -1), 0);
+            log.replica().append(builder.buffer(), 0, builder.build(7, (short) 0, -1), 0);
         }
 
         CommandRun text = CommandRun.of("log", "dump", "--records", "--indexes", store.toString());
@@ -155,7 +155,7 @@ class LogDumpCommandTest {
                     builder.append(
                             timestamp, utf8("key"), utf8("text ".repeat(30)), new RecordHeaders().add("h", null));
                 }
-                log.append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), i / 100);
+                log.replica().append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), i / 100);
             }
         }
         List<Path> segments = PartitionReader.segmentsOf(root.resolve("store").resolve("log-0"));

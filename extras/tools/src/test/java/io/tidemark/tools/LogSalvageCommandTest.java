@@ -92,10 +92,10 @@ class LogSalvageCommandTest {
         BatchBuilder batch = new BatchBuilder(256).transactional(true);
         try (Log log = Log.open(root)) {
             batch.append(1, null, "plums".getBytes(ISO_8859_1));
-            log.append(batch.buffer(), 0, batch.build(7, (short) 0, 0), 0);
+            log.replica().append(batch.buffer(), 0, batch.build(7, (short) 0, 0), 0);
             for (int number = 1; number <= 2; number++) {
                 new TransactionMarker(7, (short) 0, true, number, number == 1 ? 0 : 2).build(batch, 1);
-                log.append(batch.buffer(), 0, batch.length(), 0);
+                log.replica().append(batch.buffer(), 0, batch.length(), 0);
             }
         }
         Path segment = root.resolve("log-0/00000000000000000000.log");

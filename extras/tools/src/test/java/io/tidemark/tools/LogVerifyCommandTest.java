@@ -64,15 +64,15 @@ class LogVerifyCommandTest {
         data = root.resolve("data");
         orders = data.resolve("orders-0");
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
-            store.life().bind("cluster-a", 1);
-            store.life().beginIncarnation(3);
+            store.replicas().life().bind("cluster-a", 1);
+            store.replicas().life().beginIncarnation(3);
             Log log = store.openLog(ORDERS, new UUID(1, 1), SMALL);
             for (int i = 0; i < RECORDS; i++) {
                 append(log, i / 50, i);
             }
             append(store.openLog(MORE_ORDERS, new UUID(1, 1), SMALL), 4, 0);
             store.openLog(USERS, new UUID(2, 2), SMALL);
-            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 100L, MORE_ORDERS, 1L, USERS, 0L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 100L, MORE_ORDERS, 1L, USERS, 0L));
         }
     }
 
@@ -80,7 +80,7 @@ class LogVerifyCommandTest {
         BatchBuilder builder = new BatchBuilder(1024);
         String value = "value-" + number + "-" + "v".repeat(number % 90);
         builder.append(1_000_000 + number * 10L, null, value.getBytes(StandardCharsets.UTF_8));
-        log.append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), epoch);
+        log.replica().append(builder.buffer(), 0, builder.build(-1, (short) -1, -1), epoch);
     }
 
     private static CommandRun verify(Path directory, String... more) {
@@ -230,10 +230,10 @@ class LogVerifyCommandTest {
             log.truncateTo(90);
             append(log, 5, 1);
             log.truncateTo(40);
-            log.startEpoch(7);
+            log.replica().startEpoch(7);
             append(log, 8, 2);
             store.openLog(USERS, new UUID(2, 2), SMALL).truncateFullyAndStartAt(777);
-            store.checkpointHighWatermarks(() -> Map.of(ORDERS, 41L));
+            store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 41L));
         }
         assertSilent(data);
     }
@@ -287,7 +287,7 @@ class LogVerifyCommandTest {
                     good.clone())) {
                 ByteBuffer.wrap(batch).putLong(0, log.logEndOffset()).putInt(12, 0);
                 positions.add(log.sizeBytes());
-                log.appendReplicated(Buffers.wrap(batch), 0, batch.length, 0);
+                log.replica().appendReplicated(Buffers.wrap(batch), 0, batch.length, 0);
             }
         }
         CommandRun run = verify(packed);

@@ -37,9 +37,10 @@ class SnapshotCommandsTest {
                 BatchBuilder builder = new BatchBuilder(200);
                 builder.append(1_000_000, null, new byte[] {1});
                 builder.append(1_000_000, null, new byte[] {2});
-                log.append(builder.buffer(), 0, builder.build(77, (short) 1, 2 * i), 5);
+                log.replica().append(builder.buffer(), 0, builder.build(77, (short) 1, 2 * i), 5);
             }
-            log.producers()
+            log.replica()
+                    .producers()
                     .scheduleSnapshot(
                             2 * BATCHES,
                             into -> log.forEachBatch(

@@ -1,7 +1,7 @@
 package io.tidemark.log.checkpoint;
 
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.replica.shared.EpochEnd;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package io.tidemark.log.checkpoint;
 
-import io.tidemark.log.ProducerHandler;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.replica.shared.ProducerHandler;
 import java.nio.ByteBuffer;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;

@@ -1,11 +1,11 @@
 package io.tidemark.log.checkpoint;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.UnsupportedFormatException;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.replica.shared.StorageIdentity;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.file.Path;

@@ -1,11 +1,11 @@
 package io.tidemark.log.clean;
 
 import io.tidemark.log.CorruptLogException;
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.SegmentGaps;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.SegmentScrubber;

@@ -1,7 +1,6 @@
 package io.tidemark.log.integrity;
 
 import io.tidemark.log.BatchBuilder;
-import io.tidemark.log.ProducerHandler;
 import io.tidemark.log.SalvageReport.HiddenTransaction;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.TransactionMarker;
@@ -11,6 +10,7 @@ import io.tidemark.log.integrity.StoredOutcomes.TransactionKey;
 import io.tidemark.log.integrity.TransactionCheck.Run;
 import io.tidemark.log.integrity.TransactionCheck.Unmarked;
 import io.tidemark.log.layout.LogFile;
+import io.tidemark.log.replica.shared.ProducerHandler;
 import io.tidemark.log.segment.SegmentDirectory;
 import java.io.IOException;
 import java.nio.ByteBuffer;

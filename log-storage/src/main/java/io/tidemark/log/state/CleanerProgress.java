@@ -36,7 +36,7 @@ public final class CleanerProgress {
         return Math.max(cleanerCheckpoint.cleanedOffset(), segments.startOffset());
     }
 
-    /** See {@code Log.limitTombstoneRemoval}. */
+    /** See {@code ReplicaLog.limitTombstoneRemoval}. */
     public long tombstoneLimit() {
         final long limit = areReadersUnknown ? 0 : tombstoneLimit;
         if (limit != BatchDescriptor.NO_OFFSET) {

@@ -1,11 +1,11 @@
 package io.tidemark.log.state;
 
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.LeaderEpochs;
 import io.tidemark.log.checkpoint.TruncationHistory;
 import io.tidemark.log.recovery.RecoveredLog;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.Segment;
 import java.util.List;
@@ -58,7 +58,7 @@ public final class LogSegments {
         return new LogStartChange(partition, startOffset, truncationsThen, this::truncations);
     }
 
-    /** See {@code Log.endOffsetForEpoch}. */
+    /** See {@code ReplicaLog.endOffsetForEpoch}. */
     public EpochEnd endOffsetForEpoch(int epoch) {
         return epochs.endOf(epoch, view.startOffset(), view.endOffset());
     }

@@ -1,7 +1,6 @@
 package io.tidemark.log.store;
 
 import io.tidemark.log.DiskFullException;
-import io.tidemark.log.FileNames;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.PartitionMetadata;
@@ -15,6 +14,7 @@ import io.tidemark.log.io.internal.Denials;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.recovery.UnfinishedDirectory;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.log.thread.Mutex;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -297,8 +297,12 @@ public final class LogDirectories {
         try {
             return step.run();
         } catch (final IOException e) {
-            throw failed(failure, directory, e);
+            throw failed(failure, e);
         }
+    }
+
+    public StorageException failed(String what, IOException cause) {
+        return failed(what, directory, cause);
     }
 
     /** Wraps an I/O error in the data directory; a full disk becomes a {@link DiskFullException}. */

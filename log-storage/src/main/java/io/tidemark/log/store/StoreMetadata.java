@@ -2,7 +2,6 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.LogFeature;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.CleanShutdownMarker;
 import io.tidemark.log.checkpoint.LowerBounds;
@@ -19,6 +18,7 @@ import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
+import io.tidemark.log.replica.shared.StorageIdentity;
 import io.tidemark.log.state.StoreClock;
 import java.io.IOException;
 import java.nio.file.Path;

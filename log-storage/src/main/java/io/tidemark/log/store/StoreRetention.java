@@ -33,7 +33,8 @@ import org.agrona.collections.LongArrayList;
  * deletes first. A check runs in the first cycle, and then at the configured interval. It runs earlier if a log has
  * outgrown {@code retentionBytes}, or if the store has grown by a part of its size limit. A broker also checks when a
  * replica may delete for the first time, and after a roll. Other logs must not, because a job that returns after a
- * pause still has to read them. It applies {@code Log.scheduleDeleteBefore} in the same way. Maintenance thread only.
+ * pause still has to read them. It applies {@code ReplicaLog.scheduleDeleteBefore} in the same way. Maintenance thread
+ * only.
  */
 public final class StoreRetention {
     private static final long RECOUNT_INTERVAL_MS = 1_000;

@@ -2,7 +2,6 @@ package io.tidemark.log.store;
 
 import io.tidemark.log.OnCorruption;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.StorageIdentity;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.LowerBounds;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
@@ -22,6 +21,7 @@ import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.recovery.LogRecovery;
+import io.tidemark.log.replica.shared.StorageIdentity;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;

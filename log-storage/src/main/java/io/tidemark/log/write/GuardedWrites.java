@@ -1,8 +1,8 @@
 package io.tidemark.log.write;
 
-import io.tidemark.log.AppendRules;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.format.BatchDescriptor;
+import io.tidemark.log.replica.shared.AppendRules;
 import io.tidemark.log.state.LogOwners;
 import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.write.WriterGuard.Write;

@@ -1,6 +1,5 @@
 package io.tidemark.log.write;
 
-import io.tidemark.log.AppendRules;
 import io.tidemark.log.CorruptBatchException;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.InvalidBatchException;
@@ -22,6 +21,7 @@ import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.read.TransactionMarkers;
+import io.tidemark.log.replica.shared.AppendRules;
 import io.tidemark.log.segment.DiskReserve.Use;
 import io.tidemark.log.segment.SegmentWriter;
 import io.tidemark.log.state.FlushPoint;

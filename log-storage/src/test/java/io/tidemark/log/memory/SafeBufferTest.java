@@ -107,7 +107,7 @@ class SafeBufferTest {
 
         try (Log log = Log.open(directory)) {
             for (final DirectBuffer batch : batches) {
-                final long offset = log.append(batch, 0, length, 0);
+                final long offset = log.replica().append(batch, 0, length, 0);
                 assertArrayEquals(VALUE, log.read(offset, 1).get(0).value());
             }
         }

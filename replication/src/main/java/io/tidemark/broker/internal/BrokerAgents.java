@@ -197,7 +197,7 @@ public final class BrokerAgents {
                 config.brokerId(),
                 config.advertisedHost(),
                 config.rack(),
-                store.life().identity().directoryId().toString(),
+                store.replicas().life().identity().directoryId().toString(),
                 config.dataDirectory(),
                 config.sessionTtl(),
                 config.brokerSilenceMax().equals(LogConfig.FOREVER)
@@ -209,7 +209,7 @@ public final class BrokerAgents {
                 config.deleteTopicEnable(),
                 config.onCoordinationLoss() != OnCoordinationLoss.STOP,
                 MemoryShare.PARTITIONS.of(config.memoryBytes()),
-                store.fileNames(),
+                store.replicas().fileNames(),
                 new RetentionRules(config.retentionAge().toMillis(), config.retentionBytes()));
     }
 
@@ -272,7 +272,7 @@ public final class BrokerAgents {
                             + failed.getMessage(),
                     failed);
         }
-        OptionalInt owner = opened.life().identity().nodeId();
+        OptionalInt owner = opened.replicas().life().identity().nodeId();
         if (owner.isPresent() && owner.getAsInt() != config.brokerId()) {
             BrokerStartException rejected = new BrokerStartException(
                     "data directory belongs to another broker: dataDirectory=" + config.dataDirectory()

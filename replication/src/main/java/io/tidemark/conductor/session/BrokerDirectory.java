@@ -1,6 +1,6 @@
 package io.tidemark.conductor.session;
 
-import io.tidemark.log.MetadataCheckpoint;
+import io.tidemark.log.replica.MetadataCheckpoint;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 

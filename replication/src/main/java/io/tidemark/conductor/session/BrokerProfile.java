@@ -2,7 +2,7 @@ package io.tidemark.conductor.session;
 
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.Endpoint;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.metadata.Release;
 import io.tidemark.wire.Schema;

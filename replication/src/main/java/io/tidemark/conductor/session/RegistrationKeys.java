@@ -8,7 +8,7 @@ import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.MetadataCheckpoint;
+import io.tidemark.log.replica.MetadataCheckpoint;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;

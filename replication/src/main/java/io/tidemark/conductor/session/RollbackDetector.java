@@ -9,7 +9,7 @@ import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Version;
-import io.tidemark.log.MetadataCheckpoint;
+import io.tidemark.log.replica.MetadataCheckpoint;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;

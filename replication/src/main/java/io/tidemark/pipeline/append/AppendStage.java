@@ -87,7 +87,7 @@ public final class AppendStage {
             // At most one lane owns the log.
             partitions.forEach(partition -> {
                 if (partition.log.equals(event.command.log())) {
-                    long lastOffset = partition.log.replicaRetention().lastCorruptOffset();
+                    long lastOffset = partition.log.replica().retention().lastCorruptOffset();
                     faults.onCorruption(partition.served, lastOffset, corruption);
                 }
             });

@@ -36,7 +36,7 @@ final class CompactionGuard {
             return false;
         }
         if (limit > before) {
-            log.limitTombstoneRemoval(limit);
+            log.replica().limitTombstoneRemoval(limit);
         }
         return true;
     }
@@ -80,7 +80,7 @@ final class CompactionGuard {
         Log log = partition.log;
         ReplicaCompaction compaction = partition.served.compaction();
         boolean isComplete = compaction.onLoss(state.loss(), log.logStartOffset(), log.logEndOffset());
-        log.limitTombstoneRemoval(compaction.tombstoneLimit());
+        log.replica().limitTombstoneRemoval(compaction.tombstoneLimit());
         if (!isComplete
                 && mayHaveGaps(log)
                 && state.leader().broker() != partition.append.self().broker()) {

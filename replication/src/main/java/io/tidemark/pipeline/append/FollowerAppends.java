@@ -57,7 +57,10 @@ final class FollowerAppends {
                 return;
             }
             restartAtBatchBoundary(partition, reply);
-            partition.log.appendReplicated(reply.buffer(), reply.index(), length, partition.append.leaderEpoch());
+            partition
+                    .log
+                    .replica()
+                    .appendReplicated(reply.buffer(), reply.index(), length, partition.append.leaderEpoch());
             event.appendResult.copied();
             trackProducers(partition, reply.buffer(), reply.index(), length);
             partition.served.traffic().onFetchedFromLeader(length);
@@ -156,7 +159,7 @@ final class FollowerAppends {
         }
         Eviction ofLeader = event.fetchReply.eviction();
         LongConsumer restart = offset -> {
-            partition.log.replicaRetention().inheritEviction(ofLeader);
+            partition.log.replica().retention().inheritEviction(ofLeader);
             partition.log.truncateFullyAndStartAt(offset);
         };
         beginTruncation(partition, leaderStart, restart, () -> {

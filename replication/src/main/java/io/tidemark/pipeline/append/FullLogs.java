@@ -76,7 +76,7 @@ public final class FullLogs {
         boolean isFull;
         faults.touch(partition);
         try {
-            isFull = pollsLeft > 0 || !partition.log.retryAllocation();
+            isFull = pollsLeft > 0 || !partition.log.replica().retryAllocation();
         } catch (StorageException e) {
             faults.fail(partition, e);
             return false;

@@ -192,7 +192,7 @@ final class LeaderAppends {
         int epoch = partition.append.leaderEpoch();
         DirectBuffer bytes = transactions.encode(marker, endOffset, epoch);
         faults.touch(partition);
-        long nextOffset = partition.log.appendReplicated(bytes, 0, bytes.capacity(), epoch);
+        long nextOffset = partition.log.replica().appendReplicated(bytes, 0, bytes.capacity(), epoch);
         event.appendResult.appendedMarker(marker, endOffset, nextOffset);
         batch.wrap(bytes, 0, bytes.capacity());
         ProducerReplay.track(partition, batch, endOffset, batch.maxTimestamp());
@@ -262,8 +262,11 @@ final class LeaderAppends {
         ProduceRequest request = event.produce;
         if (request.origin() == AppendOrigin.COORDINATOR && GroupsTopic.hasId(partition.id.topicId())) {
             // A coordinator sets the offset and epoch itself, and the limits for producers do not apply to it.
-            partition.log.appendReplicated(
-                    request.buffer(), request.index(), request.length(), partition.append.leaderEpoch());
+            partition
+                    .log
+                    .replica()
+                    .appendReplicated(
+                            request.buffer(), request.index(), request.length(), partition.append.leaderEpoch());
             return batch.baseOffset();
         }
         if ((request.length() > rules.size().bytes() || rules.limitsTimestamps())
@@ -287,23 +290,27 @@ final class LeaderAppends {
         if (request.expectedOffset() != ProduceRequest.ANY && batch.producerId() < 0) {
             return partition
                     .log
+                    .replica()
                     .producers()
                     .appendWithGaps(request.buffer(), request.index(), request.length(), epoch, rules.log());
         }
         try {
-            return partition.log.append(request.buffer(), request.index(), request.length(), epoch, rules.log());
+            return partition
+                    .log
+                    .replica()
+                    .append(request.buffer(), request.index(), request.length(), epoch, rules.log());
         } catch (InvalidBatchException e) {
             DirectBuffer corrected = event.localRequest() == null ? null : MaxTimestamp.corrected(batch);
             if (corrected == null) {
                 throw e;
             }
             batch.wrap(corrected, 0, request.length());
-            return partition.log.append(corrected, 0, request.length(), epoch, rules.log());
+            return partition.log.replica().append(corrected, 0, request.length(), epoch, rules.log());
         }
     }
 
     private void onStored(ReplicationEvent event, LanePartition partition, long baseOffset) {
-        long appendTimeMs = partition.log.lastAppendTimeMs();
+        long appendTimeMs = partition.log.replica().lastAppendTimeMs();
         int records = batch.recordCount();
         event.appendResult.appended(baseOffset, partition.log.logEndOffset(), appendTimeMs);
         ProducerReplay.track(partition, batch, baseOffset, appendTimeMs < 0 ? batch.maxTimestamp() : appendTimeMs);

@@ -1,9 +1,9 @@
 package io.tidemark.pipeline.append;
 
 import io.tidemark.log.Log;
-import io.tidemark.log.ProducerHandler;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.TransactionMarker;
+import io.tidemark.log.replica.shared.ProducerHandler;
 import io.tidemark.partition.ProducerTable;
 import io.tidemark.partition.TransactionTable;
 import io.tidemark.pipeline.state.LanePartition;
@@ -19,13 +19,13 @@ public final class ProducerReplay implements ProducerHandler {
     /** Replaces the content of the table with that of the log. Throws if the log cannot be read. */
     public static void rebuild(ProducerTable table, Log log) {
         table.clear();
-        log.producers().replay(new ProducerReplay(table));
+        log.replica().producers().replay(new ProducerReplay(table));
     }
 
     /** Records a batch that was just appended. */
     static void track(LanePartition partition, RecordBatch appended, long baseOffset, long timestamp) {
         // Before the batch, so that a segment's snapshot covers exactly the preceding segments.
-        if (partition.log.producers().isWantedAt(baseOffset)) {
+        if (partition.log.replica().producers().isWantedAt(baseOffset)) {
             snapshot(partition, baseOffset);
         }
         ProducerTable table = partition.handle.producers();
@@ -47,7 +47,7 @@ public final class ProducerReplay implements ProducerHandler {
 
     static void snapshot(LanePartition partition, long offset) {
         ProducerTable table = partition.handle.producers();
-        partition.log.producers().scheduleSnapshot(offset, into -> {
+        partition.log.replica().producers().scheduleSnapshot(offset, into -> {
             for (TransactionTable.Producer producer : table.transactions().producers()) {
                 into.onMarker(producer.producerId(), producer.epoch(), producer.endedNumber());
                 if (producer.openOffset() >= 0) {

@@ -113,7 +113,7 @@ final class RoleChanges {
             LaneCounters.add(counters.leaderEpochs(), 1);
             try {
                 // Followers compare their logs with the epoch history, also before the first append (R2, R4).
-                partition.log.startEpoch(state.leaderEpoch());
+                partition.log.replica().startEpoch(state.leaderEpoch());
             } catch (StorageException e) {
                 faults.onStorageError(event, partition, e);
             }
@@ -122,8 +122,12 @@ final class RoleChanges {
 
     /** A new role would hide a violation, because it clamps the high watermark to the log (R18). */
     private boolean mayBegin(LanePartition partition, PartitionRole role, int leaderEpoch) {
-        if (role == PartitionRole.LEADER && leaderEpoch < partition.log.latestEpoch()) {
-            faults.onViolation(partition, InvariantException.epochBelowLog(leaderEpoch, partition.log.latestEpoch()));
+        if (role == PartitionRole.LEADER
+                && leaderEpoch < partition.log.replica().latestEpoch()) {
+            faults.onViolation(
+                    partition,
+                    InvariantException.epochBelowLog(
+                            leaderEpoch, partition.log.replica().latestEpoch()));
             return false;
         }
         return !partition.append.hasFailed()

@@ -81,7 +81,11 @@ public final class TransactionAppends {
         RecordLoss loss = state.loss();
         long lossOffset = loss.fromOffset() >= 0
                 ? loss.fromOffset()
-                : partition.log.endOffsetForEpoch(loss.leaderEpoch() - 1).endOffset();
+                : partition
+                        .log
+                        .replica()
+                        .endOffsetForEpoch(loss.leaderEpoch() - 1)
+                        .endOffset();
         return table.opensBelow(producerId, lossOffset) ? Admission.INCOMPLETE : admission;
     }
 

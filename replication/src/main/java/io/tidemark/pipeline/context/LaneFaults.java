@@ -141,7 +141,7 @@ public final class LaneFaults implements PartitionFaults {
     /** Fails every log used in this batch, because compiled code may report a mapped-memory fault late. */
     public void failTouched(InternalError cause) {
         for (int i = 0; i < touched.size(); i++) {
-            touched.get(i).log.suspect(cause);
+            touched.get(i).log.replica().suspect(cause);
             fail(touched.get(i), cause);
         }
     }

@@ -1,8 +1,8 @@
 package io.tidemark.pipeline.progress;
 
 import io.tidemark.fetch.LoadScheduler;
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.connection.InboundConnection;
@@ -45,7 +45,7 @@ public final class OffsetLookup {
         } else if (findEpoch >= 0 && findTimestamp == Schema.CHECK_POSITION && leader.mayBeStale()) {
             checkPositionIfStale(event, partition, leader.state());
         } else if (findEpoch >= 0) {
-            EpochEnd end = log.endOffsetForEpoch(findEpoch);
+            EpochEnd end = log.replica().endOffsetForEpoch(findEpoch);
             event.offsetsResult.lookedUp(new Found(end.endOffset(), -1, end.epoch()));
         } else if (findTimestamp == Schema.FIND_REPLICA_LAG) {
             event.offsetsResult.lookedUp(new Found(replicaLag(partition, leader.state()), -1, -1));

@@ -46,17 +46,17 @@ final class RecordDeletion {
             long offset = requested == HIGH_WATERMARK ? end : requested;
             event.offsetsResult.scheduledDeletion(offset);
             partition.handle.gauge().deletingBefore(offset);
-            partition.log.scheduleDeleteBefore(offset);
+            partition.log.replica().scheduleDeleteBefore(offset);
             fetches.onOffsetUpdate(partition.served);
         }
     }
 
     static void follow(LanePartition partition, long leaderLogStartOffset) {
-        partition.log.replicaRetention().onLeaderStart(leaderLogStartOffset);
+        partition.log.replica().retention().onLeaderStart(leaderLogStartOffset);
         if (leaderLogStartOffset > partition.served.partitionStartOffset()) {
             long offset = Math.min(leaderLogStartOffset, partition.log.logEndOffset());
             partition.handle.gauge().deletingBefore(offset);
-            partition.log.scheduleDeleteBefore(offset);
+            partition.log.replica().scheduleDeleteBefore(offset);
         }
     }
 }

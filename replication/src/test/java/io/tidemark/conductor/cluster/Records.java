@@ -7,7 +7,7 @@ import io.tidemark.coordination.TxnResult;
 import io.tidemark.coordination.Version;
 import io.tidemark.image.BrokerRegistration;
 import io.tidemark.image.TopicState;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.Durability;

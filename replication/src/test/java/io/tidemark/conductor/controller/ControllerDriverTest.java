@@ -11,7 +11,7 @@ import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.TopicRequests;
 import io.tidemark.coordination.Entry;
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.FileNames;
+import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.partition.Durability;

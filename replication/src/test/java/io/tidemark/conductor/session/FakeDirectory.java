@@ -1,7 +1,7 @@
 package io.tidemark.conductor.session;
 
-import io.tidemark.log.MetadataCheckpoint;
 import io.tidemark.log.StorageException;
+import io.tidemark.log.replica.MetadataCheckpoint;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

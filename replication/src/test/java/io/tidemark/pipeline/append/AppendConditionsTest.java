@@ -47,7 +47,7 @@ class AppendConditionsTest {
             LanePartition partition = new LanePartition(
                     new PartitionId(new UUID(1, 1), 0), new LogHandle(log, producers, 0, new PartitionGauge()));
             RecordBatch stored = batch(5);
-            log.append(stored.buffer(), 0, stored.sizeInBytes(), 0);
+            log.replica().append(stored.buffer(), 0, stored.sizeInBytes(), 0);
             assertEquals(ErrorCode.NONE, outcome(partition, 0, 5));
             assertEquals(ErrorCode.OFFSET_MISMATCH, outcome(partition, 0, 6));
             log.deleteRecordsBefore(1);

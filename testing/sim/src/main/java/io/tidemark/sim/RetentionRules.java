@@ -1,9 +1,9 @@
 package io.tidemark.sim;
 
 import io.tidemark.image.BrokerRegistration;
-import io.tidemark.log.EpochEnd;
 import io.tidemark.log.Log;
-import io.tidemark.log.ReplicaRetention.Ages;
+import io.tidemark.log.replica.ReplicaRetention.Ages;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.pipeline.LaneView.ReplicaView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -149,7 +149,7 @@ final class RetentionRules {
     }
 
     private void checkMember(SimBroker broker, ReplicaView view) {
-        long partitionStart = view.log().replicaRetention().partitionStartOffset();
+        long partitionStart = view.log().replica().retention().partitionStartOffset();
         long allowed = Math.max(deletableBelow, mayLackBelow.getOrDefault(broker.id, 0L));
         if (partitionStart > deletableBelow || view.logStartOffset() > allowed) {
             throw new SimViolation(
@@ -167,7 +167,8 @@ final class RetentionRules {
     private void onLeader(ReplicaView leader, int declaredLossEpoch) {
         if (declaredLossEpoch > lossEpoch) {
             lossEpoch = declaredLossEpoch;
-            deletableBelow = leader.log().endOffsetForEpoch(lossEpoch - 1).endOffset();
+            deletableBelow =
+                    leader.log().replica().endOffsetForEpoch(lossEpoch - 1).endOffset();
             deletions.removeIf(one -> one.request.isDone() && !one.request.isCompletedExceptionally());
             deletions.forEach(one -> allowDeletion(one.belowOffset));
             endsAtMs.clear();
@@ -185,7 +186,7 @@ final class RetentionRules {
     /** A leader may append after its last check. Those records age from then, not from the next election. */
     private void dateEarlierEpochs(ReplicaView leader) {
         ledUntilMs.headMap(leader.leaderEpoch()).forEach((epoch, untilMs) -> {
-            EpochEnd end = leader.log().endOffsetForEpoch(epoch);
+            EpochEnd end = leader.log().replica().endOffsetForEpoch(epoch);
             if (end.epoch() == epoch) {
                 onWritten(end.endOffset(), untilMs);
             }
@@ -242,7 +243,8 @@ final class RetentionRules {
                 .filter(segment -> segment.toOffset() > leader.logStartOffset())
                 .allMatch(segment -> segment.lastAgeMs() + toleranceMs
                         >= leader.log()
-                                .replicaRetention()
+                                .replica()
+                                .retention()
                                 .agesAt(segment.toOffset() - 1)
                                 .lastAgeMs());
     }
@@ -251,7 +253,7 @@ final class RetentionRules {
         List<Ages> segments = new ArrayList<>();
         long offset = view.logStartOffset();
         while (offset < view.logEndOffset()) {
-            Ages segment = view.log().replicaRetention().agesAt(offset);
+            Ages segment = view.log().replica().retention().agesAt(offset);
             segments.add(segment);
             offset = segment.toOffset();
         }

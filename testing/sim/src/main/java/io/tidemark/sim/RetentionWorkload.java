@@ -240,7 +240,7 @@ final class RetentionWorkload extends SimProcess {
 
     long partitionStart(SimBroker broker) {
         return view(broker)
-                .map(view -> view.log().replicaRetention().partitionStartOffset())
+                .map(view -> view.log().replica().retention().partitionStartOffset())
                 .orElse(-1L);
     }
 
@@ -258,7 +258,7 @@ final class RetentionWorkload extends SimProcess {
             view(broker)
                     .ifPresent(view -> text.append(
                             "; broker " + broker.id + ": " + broker.limits + ", logStart=" + view.logStartOffset()
-                                    + ", " + view.log().replicaRetention().eviction()));
+                                    + ", " + view.log().replica().retention().eviction()));
         }
         return text.toString();
     }

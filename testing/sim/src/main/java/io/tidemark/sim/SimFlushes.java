@@ -35,10 +35,10 @@ final class SimFlushes {
         if (flushBytes(process.world.parameters()) == LogConfig.UNLIMITED) {
             return Optional.empty();
         }
-        FlushAgent flushes = new FlushAgent("flush", store::startLateFlushes);
+        FlushAgent flushes = new FlushAgent("flush", store.replicas()::startLateFlushes);
         SimProcess.SimAgent agent = process.add(flushes, park);
         flushes.wakeUp(agent::wake);
-        store.flushOn(flushes);
+        store.replicas().flushOn(flushes);
         agent.start();
         return Optional.of(agent);
     }

@@ -46,7 +46,7 @@ final class SampleFeatures {
             if (features.contains(LogFeature.TRANSACTIONS)) {
                 BatchBuilder marker = new BatchBuilder(TransactionMarker.BATCH_BYTES_MAX);
                 new TransactionMarker(PRODUCER_ID, (short) 0, true, 0, 0).build(marker, SampleLogs.FIRST_TIMESTAMP);
-                log.append(marker.buffer(), 0, marker.length(), 0);
+                log.replica().append(marker.buffer(), 0, marker.length(), 0);
             }
             SampleLogs.append(log, 2);
             if (features.contains(LogFeature.ARCHIVE)) {
@@ -68,7 +68,7 @@ final class SampleFeatures {
 
     static String features(LogStore store) {
         return "features "
-                + store.life().features().stream()
+                + store.replicas().life().features().stream()
                         .map(LogFeature::label)
                         .sorted()
                         .toList();

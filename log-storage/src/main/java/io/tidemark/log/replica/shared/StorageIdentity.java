@@ -1,4 +1,4 @@
-package io.tidemark.log;
+package io.tidemark.log.replica.shared;
 
 import java.util.Optional;
 import java.util.OptionalInt;

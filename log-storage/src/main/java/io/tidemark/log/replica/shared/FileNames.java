@@ -1,5 +1,6 @@
-package io.tidemark.log;
+package io.tidemark.log.replica.shared;
 
+import io.tidemark.log.LogStore;
 import java.util.regex.Pattern;
 
 /** How the disk of a {@link LogStore} treats names, which limits the topics that it can hold. */

@@ -1,4 +1,4 @@
-package io.tidemark.log;
+package io.tidemark.log.replica;
 
 /**
  * Two counters of a broker that the coordination store has confirmed. A store with lower ones has been rolled back.

@@ -1,5 +1,9 @@
-package io.tidemark.log;
+package io.tidemark.log.replica;
 
+import io.tidemark.log.DiskFullException;
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogStore;
+import io.tidemark.log.StorageException;
 import io.tidemark.log.clean.ClosedSegments;
 import io.tidemark.log.clean.LogRetention;
 import io.tidemark.log.core.OpenLog;
@@ -15,20 +19,13 @@ import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.write.ActiveSegment;
 import java.io.IOException;
 import java.util.function.Supplier;
-import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For brokers: what the replicas of a partition exchange, so that retention does not depend on the broker. An
- * application does not need this class.
+ * What the replicas of a partition exchange, so that retention does not depend on the broker.
  *
  * <p><b>Threading.</b> For the owner thread.
- *
- * @hidden
  */
-@ApiStatus.Internal
-// Callers do not need the annotation's module, and Javadoc allows the tag on a type.
-@SuppressWarnings({"exports", "InvalidBlockTag"})
 public final class ReplicaRetention {
     private final LogContext context;
     private final LogStatus status;
@@ -142,7 +139,6 @@ public final class ReplicaRetention {
      * @param toOffset the end of the segment
      * @param firstAgeMs the age of its first record, which only times a roll
      * @param lastAgeMs at most the age of its last record
-     * @hidden
      */
     public record Ages(long fromOffset, long toOffset, long firstAgeMs, long lastAgeMs) {}
 }

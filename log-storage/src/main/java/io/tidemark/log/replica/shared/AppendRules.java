@@ -1,5 +1,7 @@
-package io.tidemark.log;
+package io.tidemark.log.replica.shared;
 
+import io.tidemark.log.LogConfig;
+import io.tidemark.log.TimestampType;
 import java.time.Duration;
 import java.util.Objects;
 

@@ -1,4 +1,6 @@
-package io.tidemark.log;
+package io.tidemark.log.replica.shared;
+
+import io.tidemark.log.Log;
 
 /**
  * The end of a leader epoch in a log (KIP-279).

@@ -1,4 +1,6 @@
-package io.tidemark.log;
+package io.tidemark.log.replica.shared;
+
+import io.tidemark.log.TransactionMarker;
 
 /** A callback that receives the batch metadata of idempotent producers. */
 public interface ProducerHandler {

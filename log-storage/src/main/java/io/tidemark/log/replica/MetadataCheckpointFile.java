@@ -1,4 +1,4 @@
-package io.tidemark.log;
+package io.tidemark.log.replica;
 
 import io.tidemark.log.checkpoint.SmallFile;
 import io.tidemark.log.io.FileSystem;

@@ -1,9 +1,15 @@
-package io.tidemark.log;
+package io.tidemark.log.replica;
 
+import io.tidemark.log.LogFeature;
+import io.tidemark.log.RecordBatch;
+import io.tidemark.log.StorageException;
+import io.tidemark.log.TransactionMarker;
 import io.tidemark.log.checkpoint.ProducerSnapshot;
 import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.read.LogReader;
+import io.tidemark.log.replica.shared.AppendRules;
+import io.tidemark.log.replica.shared.ProducerHandler;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
@@ -12,6 +18,7 @@ import io.tidemark.log.state.LogStatus;
 import io.tidemark.log.write.GuardedWrites;
 import io.tidemark.log.write.SnapshotFiles;
 import java.io.IOException;
+import java.nio.ByteOrder;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.agrona.DirectBuffer;
@@ -45,7 +52,7 @@ public final class LogProducers {
     }
 
     /**
-     * Like {@link Log#append(DirectBuffer, int, int, int, AppendRules)}, for a producer that has chosen the offsets.
+     * Like {@link ReplicaLog#append(DirectBuffer, int, int, int, AppendRules)}, for a producer that has chosen the offsets.
      * Some or all of the batch's offsets may have no record, as after a compaction.
      *
      * @return the base offset
@@ -158,8 +165,12 @@ public final class LogProducers {
 
     private boolean isProven(ProducerSnapshot snapshot, long offset) {
         final boolean[] isProven = {false};
-        forBatchBefore(offset, batch -> isProven[0] = snapshot.isBehind(batch.leaderEpoch(), batch.storedChecksum()));
+        forBatchBefore(offset, batch -> isProven[0] = snapshot.isBehind(batch.leaderEpoch(), checksumOf(batch)));
         return isProven[0];
+    }
+
+    private static int checksumOf(RecordBatch batch) {
+        return batch.buffer().getInt(batch.index() + BatchDescriptor.CRC, ByteOrder.BIG_ENDIAN);
     }
 
     /** The batch that ends with an offset; there is none after a gap and at the log start. */
@@ -200,7 +211,7 @@ public final class LogProducers {
         forBatchBefore(offset, batch -> {
             final ProducerSnapshot.Builder builder = new ProducerSnapshot.Builder();
             table.accept(builder);
-            files.schedule(builder.build(offset, batch.leaderEpoch(), batch.storedChecksum()));
+            files.schedule(builder.build(offset, batch.leaderEpoch(), checksumOf(batch)));
         });
     }
 }
