@@ -12,6 +12,7 @@ module io.tidemark.log {
     exports io.tidemark.log;
     exports io.tidemark.log.io;
     // Not API. Tidemark's other jars use these, also from the class path.
+    exports io.tidemark.log.io.retry;
     exports io.tidemark.log.memory;
     exports io.tidemark.log.replica;
     exports io.tidemark.log.replica.shared;

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
+import io.tidemark.log.replica.shared.ReplicaLimits;
 import io.tidemark.log.retention.Eviction;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.testing.MemoryDisk;

@@ -5,8 +5,8 @@ import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.TransactionSpans;
-import io.tidemark.log.TransactionSpans.Outcome;
+import io.tidemark.log.replica.shared.TransactionSpans;
+import io.tidemark.log.replica.shared.TransactionSpans.Outcome;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,6 @@
 package io.tidemark.fetch;
 
-import io.tidemark.log.TransactionSpans;
+import io.tidemark.log.replica.shared.TransactionSpans;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

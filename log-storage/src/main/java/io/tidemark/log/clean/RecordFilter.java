@@ -2,10 +2,10 @@ package io.tidemark.log.clean;
 
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.TransactionMarker;
-import io.tidemark.log.TransactionSpans.Outcome;
 import io.tidemark.log.codec.RecordStream;
 import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.format.RecordFields;
+import io.tidemark.log.replica.shared.TransactionSpans.Outcome;
 import java.util.function.Function;
 import org.agrona.DirectBuffer;
 import org.agrona.collections.LongHashSet;

@@ -3,7 +3,7 @@ package io.tidemark.log.io;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A failed request to an {@link ObjectStore}, which tells {@link RetryingObjectStore} whether to repeat it. */
+/** A failed request to an {@link ObjectStore}, which tells the log whether to repeat it. */
 public final class ObjectStoreException extends IOException {
     private static final long serialVersionUID = 1L;
 

@@ -2,8 +2,8 @@ package io.tidemark.log.read;
 
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.StorageException;
-import io.tidemark.log.TransactionSpans;
-import io.tidemark.log.TransactionSpans.Outcome;
+import io.tidemark.log.replica.shared.TransactionSpans;
+import io.tidemark.log.replica.shared.TransactionSpans.Outcome;
 import io.tidemark.log.thread.Headroom;
 import io.tidemark.log.thread.Mutex;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,12 +1,12 @@
 package io.tidemark.log.state;
 
 import io.tidemark.log.DiskFullException;
-import io.tidemark.log.ReplicaLimits;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.FileInUseException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.replica.shared.ReplicaLimits;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.SegmentDirectory;

@@ -1,10 +1,10 @@
 package io.tidemark.log.store;
 
-import io.tidemark.log.ReplicaLimits;
 import io.tidemark.log.clean.LogFacts;
 import io.tidemark.log.clean.RetentionDecision;
 import io.tidemark.log.clean.SizeLimitPolicy;
 import io.tidemark.log.core.OpenLog;
+import io.tidemark.log.replica.shared.ReplicaLimits;
 import io.tidemark.log.segment.DiskReserve;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -4,7 +4,7 @@ import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
-import io.tidemark.log.ReplicaLimits;
+import io.tidemark.log.replica.shared.ReplicaLimits;
 import io.tidemark.log.segment.DiskReserve.Use;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;

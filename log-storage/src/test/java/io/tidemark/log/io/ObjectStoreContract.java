@@ -73,7 +73,7 @@ public abstract class ObjectStoreContract {
     }
 
     /** Returns bytes that depend only on their number. */
-    protected static byte[] bytes(int count) {
+    public static byte[] bytes(int count) {
         final byte[] bytes = new byte[count];
         new Random(count).nextBytes(bytes);
         return bytes;

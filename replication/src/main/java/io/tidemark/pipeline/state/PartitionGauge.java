@@ -1,7 +1,7 @@
 package io.tidemark.pipeline.state;
 
 import io.tidemark.log.RecordBatch;
-import io.tidemark.log.ReplicaLimits;
+import io.tidemark.log.replica.shared.ReplicaLimits;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 

@@ -22,7 +22,7 @@ class ArchitectureTest {
                 .dependOnClassesThat()
                 .haveNameMatching("io\\.tidemark\\.(?!backup\\.|(client|log|metrics|text|wire"
                         + "|client\\.internal\\.(agent|consumer)"
-                        + "|log\\.(archive\\.upload|codec|format|io|io\\.internal|memory|thread))\\.[A-Z]).*")
+                        + "|log\\.(archive\\.upload|codec|format|io|io\\.(internal|retry)|memory|thread))\\.[A-Z]).*")
                 .check(MAIN);
     }
 

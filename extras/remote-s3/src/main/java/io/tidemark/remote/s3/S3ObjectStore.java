@@ -1,7 +1,7 @@
 package io.tidemark.remote.s3;
 
 import io.tidemark.log.io.ObjectStore;
-import io.tidemark.log.io.RetryingObjectStore;
+import io.tidemark.log.io.retry.RetryingObjectStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -17,7 +17,7 @@ import software.amazon.awssdk.services.s3.S3ServiceClientConfiguration;
 /**
  * An {@link ObjectStore} below a prefix in a bucket of Amazon S3, or of a compatible server with atomic conditional
  * writes. The bucket must exist. An object is written with one request, which Amazon limits to 5 GB. A call
- * {@linkplain RetryingObjectStore#retryBriefly briefly repeats} a request that fails. Thread-safe.
+ * briefly repeats a request that fails. Thread-safe.
  *
  * <p>A location is {@code s3://BUCKET/PREFIX}, with these optional parameters:
  *

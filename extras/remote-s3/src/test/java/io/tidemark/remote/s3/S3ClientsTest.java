@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.log.io.ObjectStore;
-import io.tidemark.log.io.RetryingObjectStore;
+import io.tidemark.log.io.retry.RetryingObjectStore;
 import io.tidemark.remote.s3.host.Zeros;
 import java.io.IOException;
 import java.io.InputStream;

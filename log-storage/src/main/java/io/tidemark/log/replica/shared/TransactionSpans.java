@@ -1,8 +1,10 @@
-package io.tidemark.log;
+package io.tidemark.log.replica.shared;
 
+import io.tidemark.log.InvalidBatchException;
+import io.tidemark.log.RecordBatch;
+import io.tidemark.log.TransactionMarker;
 import java.util.Arrays;
 import java.util.function.IntPredicate;
-import org.jetbrains.annotations.ApiStatus;
 
 /**
  * The transactions that a scan of consecutive batches has met, for readers that skip aborted records. A <i>span</i> is
@@ -10,11 +12,7 @@ import org.jetbrains.annotations.ApiStatus;
  * itself, so any may be left out. Spans are numbered from 0 in the order of their first offsets.
  *
  * <p>Not thread-safe, except that other threads may {@link #copy} a table to which nothing is added any more.
- *
- * <p>Meant for Tidemark's own code. Instead, use a consumer with {@code IsolationLevel.READ_COMMITTED}.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class TransactionSpans {
     /** The number of no span. */
     public static final int NONE = -1;

@@ -1,8 +1,11 @@
-package io.tidemark.log.io;
+package io.tidemark.log.io.retry;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.io.ObjectStoreException;
 import io.tidemark.log.io.ObjectStoreException.Kind;
 import io.tidemark.log.memory.BulkInputStream;
 import java.io.FileNotFoundException;
@@ -19,7 +22,6 @@ import java.util.function.Supplier;
 import org.agrona.collections.Hashing;
 import org.agrona.concurrent.NanoClock;
 import org.agrona.concurrent.SystemNanoClock;
-import org.jetbrains.annotations.ApiStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,11 +36,7 @@ import org.jspecify.annotations.Nullable;
  * a first open or a restore takes about 15 s at a provider that allows one write a second to a key. An upload above
  * 1 MiB gets three attempts. If no connection can be made to a store that has not replied yet, its address may be
  * wrong, and the attempts end after 2.5 s.
- *
- * <p>Meant for Tidemark's own code. Instead, give the log the plain {@link ObjectStore}.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public final class RetryingObjectStore implements ObjectStore {
     private static final int FEW_ATTEMPTS = 3;
     private static final long BRIEF_NS = MILLISECONDS.toNanos(2_500);

@@ -1,4 +1,4 @@
-package io.tidemark.log.io;
+package io.tidemark.log.io.retry;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -7,6 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.io.NoSpaceException;
+import io.tidemark.log.io.ObjectStore;
+import io.tidemark.log.io.ObjectStoreContract;
+import io.tidemark.log.io.ObjectStoreException;
 import io.tidemark.log.io.ObjectStoreException.Kind;
 import io.tidemark.log.io.fake.MemoryObjectStore;
 import java.io.ByteArrayInputStream;

@@ -1,16 +1,13 @@
-package io.tidemark.log;
+package io.tidemark.log.replica.shared;
 
+import io.tidemark.log.LogStore;
+import io.tidemark.log.RecordBatch;
 import java.util.function.LongSupplier;
-import org.jetbrains.annotations.ApiStatus;
 
 /**
  * A {@linkplain LogStore#openReplica retention limit} that open transactions can hold back, and whose owner can end
  * them. A broker implements this; applications do not need it. The store calls it from any thread.
- *
- * <p>Meant for Tidemark's own code. Instead, give {@code openReplica} a plain {@link LongSupplier}.
  */
-@ApiStatus.Internal
-@SuppressWarnings("exports") // Callers do not need the annotation's module.
 public interface ReplicaLimits extends LongSupplier {
     /** Returns what the retention limit would be if no transaction were open. */
     long committedOffset();
