@@ -30,6 +30,10 @@ final class ChangelogTest {
             "client-key", "Client keys",
             "property", "Spring properties");
 
+    /** Release 0.9 reads these client keys, but they are not in the list from which its names were recorded. */
+    private static final List<String> UNRECORDED =
+            List.of("isolation.level", "transaction.timeout.ms", "transactional.id");
+
     // A reader installs the checkout, so that the manual beside it describes what was installed.
     @Test
     void shouldShowTheFirstNumberOfTheChangelogInTheReadmeAndTheGuides() throws IOException {
@@ -65,6 +69,7 @@ final class ChangelogTest {
         find("\"name\" : \"([^\"]+)\"", read(STARTER_METADATA)).forEach(name -> today.add("property " + name));
         Set<String> released = new TreeSet<>(ReleasedFiles.NEWEST.lines("names.txt"));
         released.addAll(ReleasedFiles.NEWEST.lines("spring.txt"));
+        UNRECORDED.forEach(key -> released.add("client-key " + key));
         String section = find("(?ms)^## (.*?)(?=^## )", read("CHANGELOG.md")).get(0);
         String notes = String.join("", find("(?ms)^### Downgrading to (.*?)(?=^### |\\z)", section));
 
