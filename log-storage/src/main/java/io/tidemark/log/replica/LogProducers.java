@@ -52,8 +52,8 @@ public final class LogProducers {
     }
 
     /**
-     * Like {@link ReplicaLog#append(DirectBuffer, int, int, int, AppendRules)}, for a producer that has chosen the offsets.
-     * Some or all of the batch's offsets may have no record, as after a compaction.
+     * Like {@link ReplicaLog#append(DirectBuffer, int, int, int, AppendRules)}, for a producer that has chosen the
+     * offsets. Some or all of the batch's offsets may have no record, as after a compaction.
      *
      * @return the base offset
      */

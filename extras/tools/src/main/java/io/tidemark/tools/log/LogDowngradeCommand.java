@@ -15,9 +15,9 @@ import picocli.CommandLine.Parameters;
         name = "downgrade",
         description = {
             "Prepares a data directory for an earlier release.",
-            "Release 0.9 knows every feature of this one, so the command only checks the directory. To go back further, "
-                    + "start and stop 0.9 on it, and then use that release's command. The broker or application "
-                    + "must be stopped.",
+            "Release 0.9 knows every feature of this one, so the command only checks the directory. To go back "
+                    + "further, start and stop 0.9 on it, and then use that release's command. The broker or "
+                    + "application must be stopped.",
             "Exit code 1 when the release does not know a feature of the directory."
         })
 final class LogDowngradeCommand extends Subcommand implements Callable<Integer> {
