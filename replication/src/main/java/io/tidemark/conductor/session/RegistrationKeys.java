@@ -15,7 +15,6 @@ import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.move.Store;
 import io.tidemark.partition.StoreRollback;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -44,32 +43,30 @@ record RegistrationKeys(
         // healthy store would otherwise look restored, and the broker would begin a repair (R17).
         long knownEpoch = directory.controllerEpoch();
         MetadataCheckpoint knownCheckpoint = directory.metadataCheckpoint();
-        List<CompletableFuture<Optional<Entry>>> reads = new ArrayList<>();
-        for (Key key : List.of(
-                MetadataKeys.CLUSTER_ID,
-                MetadataKeys.brokerId(brokerId),
-                MetadataKeys.brokerIncarnation(brokerId),
-                MetadataKeys.CONTROLLER_EPOCH,
-                MetadataKeys.brokerCheckpoint(brokerId))) {
-            reads.add(coordination.get(key, ReadMode.LINEARIZABLE).toCompletableFuture());
-        }
-        CompletableFuture<Listing> brokers = coordination
+        var clusterId = get(coordination, MetadataKeys.CLUSTER_ID);
+        var brokers = coordination
                 .list(MetadataKeys.BROKER_IDS, ReadMode.LINEARIZABLE)
                 .toCompletableFuture();
-        return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
-                .thenCompose(done -> brokers)
+        var incarnation = get(coordination, MetadataKeys.brokerIncarnation(brokerId));
+        var controllerEpoch = get(coordination, MetadataKeys.CONTROLLER_EPOCH);
+        var checkpoint = get(coordination, MetadataKeys.brokerCheckpoint(brokerId));
+        return CompletableFuture.allOf(clusterId, brokers, incarnation, controllerEpoch, checkpoint)
                 .thenCombine(
                         findLostState.get(),
-                        (registered, lostState) -> new RegistrationKeys(
-                                reads.get(0).join(),
-                                reads.get(1).join(),
-                                reads.get(2).join(),
-                                reads.get(3).join(),
-                                reads.get(4).join(),
+                        (done, lostState) -> new RegistrationKeys(
+                                clusterId.join(),
+                                brokers.join().find(MetadataKeys.brokerId(brokerId)),
+                                incarnation.join(),
+                                controllerEpoch.join(),
+                                checkpoint.join(),
                                 knownEpoch,
                                 knownCheckpoint,
                                 lostState,
-                                outdatedAmong(registered)));
+                                outdatedAmong(brokers.join())));
+    }
+
+    private static CompletableFuture<Optional<Entry>> get(Coordination coordination, Key key) {
+        return coordination.get(key, ReadMode.LINEARIZABLE).toCompletableFuture();
     }
 
     private static List<Integer> outdatedAmong(Listing registered) {
