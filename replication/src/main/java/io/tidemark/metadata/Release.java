@@ -7,8 +7,6 @@ import java.util.regex.Pattern;
 
 /** The release of this build, and the text that shows the release of another broker. Thread-safe. */
 public final class Release {
-    /** Shown for a broker that states no release. */
-    public static final String EARLIER = "0.5 or earlier";
 
     /** Shown for a broker that cannot be asked, or that states something other than a release number. */
     public static final String UNKNOWN = "unknown";
@@ -26,12 +24,9 @@ public final class Release {
     /**
      * Returns a text that is safe in pages, labels and terminals.
      *
-     * @param stated what a broker has registered or replied; empty if it states no release
+     * @param stated what a broker has registered or replied
      */
     public static String shown(String stated) {
-        if (stated.isEmpty()) {
-            return EARLIER;
-        }
         return NUMBER.matcher(stated).matches() ? stated : UNKNOWN;
     }
 

@@ -46,8 +46,7 @@ class BrokerReleaseTest {
 
             metrics.await(5, "brokers.registered");
             assertEquals(1, metrics.value("brokers.by.release", "version", Release.CURRENT));
-            assertEquals(1, metrics.value("brokers.by.release", "version", "0.5 or earlier"));
-            assertEquals(2, metrics.value("brokers.by.release", "version", "unknown"));
+            assertEquals(3, metrics.value("brokers.by.release", "version", "unknown"));
             assertEquals(1, metrics.value("brokers.by.release", "version", "1".repeat(64)));
         }
     }

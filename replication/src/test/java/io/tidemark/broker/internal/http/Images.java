@@ -50,7 +50,7 @@ final class Images {
                             0,
                             FileNames.CASE_SENSITIVE,
                             /* knowsLostEntries= */ false,
-                            "",
+                            "0.9.0",
                             null));
         }
         ClusterImage.Builder image = ClusterImage.empty("cluster").toBuilder()

@@ -186,12 +186,11 @@ class StatusPageTest {
         assertEquals("3", browser.evaluate(text("#partitions tr:nth-child(3) .out-of-sync")));
         assertEquals("25%", browser.evaluate(select("#partitions tr:nth-child(3) .bar span") + ".style.width"));
         assertTrue(browser.evaluate(row("changes", 0)).endsWith("|orders-1500|3 → 2"));
-        assertEquals("ReleaseMixed2 × 0.5 or earlier, 1 × unknown", browser.evaluate(text("#summary div:last-child")));
+        assertEquals("ReleaseMixed2 × 0.9.0, 1 × unknown", browser.evaluate(text("#summary div:last-child")));
     }
 
     private void checkNamesAreText() throws Exception {
-        assertEquals(
-                "2|running|host:2|" + Images.MARKUP + "|1|0.5 or earlier|–|–|–|–", browser.evaluate(row("brokers", 2)));
+        assertEquals("2|running|host:2|" + Images.MARKUP + "|1|0.9.0|–|–|–|–", browser.evaluate(row("brokers", 2)));
         assertTrue(browser.evaluate(row("brokers", 1)).endsWith("|3 GiB|1 GiB|75 %"));
         assertEquals(
                 Images.MARKUP + "\\u000a\\u202e|Stable|orders|1|2|300|1 h ago", browser.evaluate(row("groups", 1)));
