@@ -1,12 +1,12 @@
 package io.tidemark.backup;
 
-import io.tidemark.backup.internal.BackupStore;
-import io.tidemark.backup.internal.Survey;
-import io.tidemark.backup.internal.Verifier;
-import io.tidemark.backup.internal.Writer;
-import io.tidemark.backup.internal.WriterClock;
-import io.tidemark.backup.internal.WriterSettings;
-import io.tidemark.backup.internal.WriterThread;
+import io.tidemark.backup.internal.restore.Survey;
+import io.tidemark.backup.internal.restore.Verifier;
+import io.tidemark.backup.internal.store.BackupStore;
+import io.tidemark.backup.internal.store.WriterClock;
+import io.tidemark.backup.internal.store.WriterSettings;
+import io.tidemark.backup.internal.write.Writer;
+import io.tidemark.backup.internal.write.WriterThread;
 import io.tidemark.client.Client;
 import io.tidemark.log.RemoteLog;
 import io.tidemark.metrics.Metric;

@@ -1,7 +1,7 @@
 package io.tidemark.backup;
 
-import io.tidemark.backup.internal.BackupStore;
-import io.tidemark.backup.internal.Survey;
+import io.tidemark.backup.internal.restore.Survey;
+import io.tidemark.backup.internal.store.BackupStore;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

@@ -1,9 +1,9 @@
 package io.tidemark.backup;
 
-import io.tidemark.backup.internal.BackupStore;
-import io.tidemark.backup.internal.RestorePlan;
-import io.tidemark.backup.internal.RestoreRequest;
-import io.tidemark.backup.internal.RestoreRun;
+import io.tidemark.backup.internal.restore.RestorePlan;
+import io.tidemark.backup.internal.restore.RestoreRequest;
+import io.tidemark.backup.internal.restore.RestoreRun;
+import io.tidemark.backup.internal.store.BackupStore;
 import io.tidemark.client.Client;
 import io.tidemark.log.RemoteLog;
 import io.tidemark.log.TopicPartition;

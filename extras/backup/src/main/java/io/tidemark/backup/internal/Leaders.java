@@ -28,7 +28,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 
 /** Asks the leaders of many partitions at once. A partition that fails or does not reply is left out of the result. */
-final class Leaders implements AutoCloseable {
+public final class Leaders implements AutoCloseable {
     private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
 
     /** Each reply becomes one chunk, so this keeps the chunks below the size at which a small heap fragments. */
@@ -39,17 +39,17 @@ final class Leaders implements AutoCloseable {
     private final BatchReader reader;
     private final ClientAgent.Context context;
 
-    Leaders(Client client) {
+    public Leaders(Client client) {
         reader = openReader(client, IsolationLevel.READ_UNCOMMITTED);
         context = reader.context();
     }
 
-    static BatchReader openReader(Client client, IsolationLevel level) {
+    public static BatchReader openReader(Client client, IsolationLevel level) {
         return openReader(client, level, FETCH_BYTES);
     }
 
     /** A leader replies with one batch even if that is above the limit. */
-    static BatchReader openReaderOfOneBatch(Client client) {
+    public static BatchReader openReaderOfOneBatch(Client client) {
         return openReader(client, IsolationLevel.READ_UNCOMMITTED, FETCH_BYTES_MIN);
     }
 
@@ -61,11 +61,11 @@ final class Leaders implements AutoCloseable {
         return BatchReader.of(client.consumer(config));
     }
 
-    ClientAgent.Context context() {
+    public ClientAgent.Context context() {
         return context;
     }
 
-    long lostConnections() {
+    public long lostConnections() {
         return context.agent().cluster().lostConnections();
     }
 
@@ -74,7 +74,7 @@ final class Leaders implements AutoCloseable {
      *
      * @param epochs for each partition, the leader epoch whose end is wanted too, or -1
      */
-    Map<TopicPartition, OffsetsCall.Offsets> bounds(
+    public Map<TopicPartition, OffsetsCall.Offsets> bounds(
             Map<TopicPartition, Integer> epochs, BiConsumer<TopicPartition, TidemarkException> onFailure)
             throws InterruptedException {
         final long deadlineNs = context.clock().nanoTime() + TIMEOUT_NS;
@@ -99,7 +99,7 @@ final class Leaders implements AutoCloseable {
      * Returns end offsets above every record that was committed before the call. A partition that is below min ISR
      * commits nothing, and confirms no barrier. Its high watermark is used.
      */
-    Map<TopicPartition, Long> ends(
+    public Map<TopicPartition, Long> ends(
             Collection<TopicPartition> names,
             Collection<TopicPartition> belowMinIsr,
             BiConsumer<TopicPartition, TidemarkException> onFailure)
@@ -159,7 +159,7 @@ final class Leaders implements AutoCloseable {
      * Returns the offsets of the groups that the principal may describe. Unlike the admin's call, it does not list all
      * topics for each.
      */
-    Map<String, List<GroupOffset>> offsetsOf(List<String> groups) {
+    public Map<String, List<GroupOffset>> offsetsOf(List<String> groups) {
         final long deadlineNs = context.clock().nanoTime() + context.requestTimeoutNs();
         final List<GroupCall> calls = groups.stream()
                 .map(group ->
@@ -179,7 +179,7 @@ final class Leaders implements AutoCloseable {
     }
 
     /** Lets the client forget a deleted topic, unless the application uses it too. */
-    void release(String topic) {
+    public void release(String topic) {
         context.agent().execute(() -> context.metadata().release(topic));
     }
 
@@ -187,7 +187,7 @@ final class Leaders implements AutoCloseable {
      * Lets the client forget the topics of which it knows a later state than the cluster has. It never goes back to a
      * lower leader epoch by itself, so after a return to copied data directories the leaders would reject its requests.
      */
-    void releaseUndone(List<TopicDescription> listed) {
+    public void releaseUndone(List<TopicDescription> listed) {
         context.agent().execute(() -> {
             for (TopicDescription topic : listed) {
                 final TopicDescription known = context.agent().view().topic(topic.name());

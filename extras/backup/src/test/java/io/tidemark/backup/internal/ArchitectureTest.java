@@ -37,6 +37,24 @@ class ArchitectureTest {
     }
 
     @Test
+    void shouldWriteAndRestoreIndependentlyOnTopOfTheStore() {
+        noClasses()
+                .that()
+                .resideInAnyPackage("..internal.store", "..internal.write")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("..internal.restore")
+                .check(MAIN);
+        noClasses()
+                .that()
+                .resideInAnyPackage("..internal.store", "..internal.restore")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("..internal.write")
+                .check(MAIN);
+    }
+
+    @Test
     void shouldKeepTheStructureRules() {
         StructureRules.check(MAIN);
     }

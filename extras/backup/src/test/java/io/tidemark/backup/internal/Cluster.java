@@ -29,11 +29,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** Brokers in this JVM, with a client that reaches them over TCP. */
-final class Cluster implements AutoCloseable {
-    final LocalBrokers brokers;
+public final class Cluster implements AutoCloseable {
+    public final LocalBrokers brokers;
     private Client client;
 
-    Cluster(Path directory, int count) {
+    public Cluster(Path directory, int count) {
         brokers = new LocalBrokers(directory);
         for (int id = 1; id <= count; id++) {
             start(id);
@@ -42,7 +42,7 @@ final class Cluster implements AutoCloseable {
         reconnect();
     }
 
-    void start(int id) {
+    public void start(int id) {
         brokers.start(
                 brokers.config(id)
                         .lanes(1)
@@ -52,30 +52,30 @@ final class Cluster implements AutoCloseable {
     }
 
     /** A restarted broker has another port. */
-    void reconnect() {
+    public void reconnect() {
         if (client != null) {
             client.close();
         }
         client = Client.connect(brokers.running().stream().map(Broker::address).collect(Collectors.joining(",")));
     }
 
-    Client client() {
+    public Client client() {
         return client;
     }
 
-    Admin admin() {
+    public Admin admin() {
         return client.admin();
     }
 
-    static byte[] bytes(Object text) {
+    public static byte[] bytes(Object text) {
         return text.toString().getBytes(UTF_8);
     }
 
-    static String text(byte[] bytes) {
+    public static String text(byte[] bytes) {
         return bytes == null ? "null" : bytes.length > 200 ? "hash" + Arrays.hashCode(bytes) : new String(bytes, UTF_8);
     }
 
-    static NewTopic.Builder compacted(String name, int partitions) {
+    public static NewTopic.Builder compacted(String name, int partitions) {
         return NewTopic.builder(name)
                 .partitions(partitions)
                 .setting("cleanup.policy", "compact")
@@ -84,7 +84,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Sends records with ten different keys to the first partition. */
-    void fill(String topic, String prefix, int count) {
+    public void fill(String topic, String prefix, int count) {
         try (Producer producer =
                 client.producer(ProducerConfig.builder().batchBytes(2048).build())) {
             for (int i = 0; i < count; i++) {
@@ -95,7 +95,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Sends this many records of 100 kB to the first partition, whose values begin with the prefix and a number. */
-    void fillLarge(String topic, String prefix, int count) {
+    public void fillLarge(String topic, String prefix, int count) {
         try (Producer producer = client.producer()) {
             for (int i = 0; i < count; i++) {
                 final byte[] value = Arrays.copyOf(bytes(prefix + i + "."), 100_000);
@@ -105,21 +105,21 @@ final class Cluster implements AutoCloseable {
         }
     }
 
-    void commit(String group, String topic, long offset) {
+    public void commit(String group, String topic, long offset) {
         admin().alterConsumerGroupOffsets(group, Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(offset)));
     }
 
-    long committed(String group, String topic) {
+    public long committed(String group, String topic) {
         final OffsetAndMetadata offset = admin().listConsumerGroupOffsets(group).get(new TopicPartition(topic, 0));
         return offset == null ? -1 : offset.offset();
     }
 
     /** Returns each partition's range of offsets, and its committed records with all their fields. */
-    List<String> dump(String topic) {
+    public List<String> dump(String topic) {
         return dump(topic, IsolationLevel.READ_COMMITTED);
     }
 
-    List<String> dump(String topic, IsolationLevel level) {
+    public List<String> dump(String topic, IsolationLevel level) {
         final List<String> lines = new ArrayList<>();
         try (Consumer consumer =
                 client.consumer(ConsumerConfig.builder().isolationLevel(level).build())) {
@@ -149,7 +149,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Returns the last value of each key that is not deleted. */
-    Map<String, String> state(String topic) {
+    public Map<String, String> state(String topic) {
         final Map<String, String> state = new TreeMap<>();
         dump(topic).stream()
                 .filter(line -> !line.startsWith("#"))

@@ -22,46 +22,46 @@ public final class FaultyStore implements ObjectStore {
     private static final Map<Path, Faults> FAULTS = new ConcurrentHashMap<>();
 
     /** The faults of all stores below a directory. */
-    static final class Faults implements AutoCloseable {
-        final AtomicInteger hindered = new AtomicInteger();
+    public static final class Faults implements AutoCloseable {
+        public final AtomicInteger hindered = new AtomicInteger();
         private final Path root;
         private volatile CountDownLatch hang = new CountDownLatch(0);
         private volatile boolean isFull;
 
         /** The keys that are listed in a cold storage class, and those of them that were restored. */
-        final Set<String> cold = ConcurrentHashMap.newKeySet();
+        public final Set<String> cold = ConcurrentHashMap.newKeySet();
 
-        final Set<String> restored = ConcurrentHashMap.newKeySet();
-        final AtomicLong bytesRead = new AtomicLong();
+        public final Set<String> restored = ConcurrentHashMap.newKeySet();
+        public final AtomicLong bytesRead = new AtomicLong();
 
         /** Fails every request for an object of a journal, unless it is null. */
-        volatile IOException failure;
+        public volatile IOException failure;
 
         /** Every write fails if it would take the directory above this size. */
-        volatile long quotaBytes = Long.MAX_VALUE;
+        public volatile long quotaBytes = Long.MAX_VALUE;
 
         /** Runs before each listing with details. */
-        volatile Runnable beforeListing = () -> {};
+        public volatile Runnable beforeListing = () -> {};
 
-        Faults(Path root) {
+        public Faults(Path root) {
             this.root = root;
             FAULTS.put(root, this);
         }
 
-        String location() {
+        public String location() {
             return "faulty://" + root;
         }
 
-        void hang() {
+        public void hang() {
             hang = new CountDownLatch(1);
         }
 
         /** Rejects objects, and still replaces the manifest. */
-        void fill() {
+        public void fill() {
             isFull = true;
         }
 
-        void heal() {
+        public void heal() {
             isFull = false;
             hang.countDown();
         }

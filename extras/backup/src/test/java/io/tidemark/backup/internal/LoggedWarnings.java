@@ -9,11 +9,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
 /** Collects the warnings of one class until it is closed. */
-final class LoggedWarnings extends AppenderBase<ILoggingEvent> implements AutoCloseable {
-    final List<String> lines = new CopyOnWriteArrayList<>();
+public final class LoggedWarnings extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+    public final List<String> lines = new CopyOnWriteArrayList<>();
     private final Logger logger;
 
-    LoggedWarnings(Class<?> source) {
+    public LoggedWarnings(Class<?> source) {
         logger = (Logger) LoggerFactory.getLogger(source);
         logger.setLevel(Level.WARN);
         logger.setAdditive(false);

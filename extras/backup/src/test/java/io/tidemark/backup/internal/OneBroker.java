@@ -6,12 +6,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Gives each test a broker with the topic {@code orders} of one partition, and an empty location. */
-abstract class OneBroker {
+public abstract class OneBroker {
     @TempDir
-    Path root;
+    public Path root;
 
-    Cluster cluster;
-    Store store;
+    public Cluster cluster;
+    public Store store;
 
     @BeforeEach
     void start() {

@@ -1,30 +1,32 @@
 package io.tidemark.backup.internal;
 
+import io.tidemark.backup.internal.store.WriterClock;
+import io.tidemark.backup.internal.store.WriterSettings;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The clocks of one process, whose wall clock is some time ahead of the real one. */
-final class RunClock implements WriterClock {
+public final class RunClock implements WriterClock {
     private static final AtomicLong RUNS = new AtomicLong();
 
     private final long run = RUNS.incrementAndGet();
     private long aheadMs;
     private long skippedMs;
 
-    RunClock(Duration ahead) {
+    public RunClock(Duration ahead) {
         set(ahead);
     }
 
-    void set(Duration ahead) {
+    public void set(Duration ahead) {
         aheadMs = ahead.toMillis();
     }
 
-    void pass(Duration time) {
+    public void pass(Duration time) {
         aheadMs += time.toMillis();
         skippedMs += time.toMillis();
     }
 
-    WriterSettings settings(Store store) {
+    public WriterSettings settings(Store store) {
         final WriterSettings base = store.settings();
         return new WriterSettings(
                 base.location(),

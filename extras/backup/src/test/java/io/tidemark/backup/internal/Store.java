@@ -5,6 +5,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.Restore;
+import io.tidemark.backup.internal.store.BackupStore;
+import io.tidemark.backup.internal.store.WriterSettings;
+import io.tidemark.backup.internal.write.Writer;
 import io.tidemark.client.Client;
 import io.tidemark.log.RemoteLog;
 import java.io.IOException;
@@ -19,12 +22,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /** A backup's location in a directory, with writers whose rounds and clock a test controls. */
-final class Store implements AutoCloseable {
+public final class Store implements AutoCloseable {
     private static final AtomicInteger COPIES = new AtomicInteger();
 
-    final Path directory;
-    final Path work;
-    final String location;
+    public final Path directory;
+    public final Path work;
+    public final String location;
     private final BackupStore objects;
     private final AtomicLong aheadMs = new AtomicLong();
     private Runnable beforeCopy = () -> {};
@@ -33,35 +36,35 @@ final class Store implements AutoCloseable {
         this(root, root.resolve("backup").toString());
     }
 
-    Store(Path root, String location) {
+    public Store(Path root, String location) {
         this.directory = root.resolve("backup");
         this.work = root.resolve("work");
         this.location = location;
         this.objects = BackupStore.open(location);
     }
 
-    Backup.Builder backup() {
+    public Backup.Builder backup() {
         return Backup.builder(location).workDirectory(work);
     }
 
-    Restore.Builder restore() {
+    public Restore.Builder restore() {
         return Restore.builder(location);
     }
 
-    BackupDescription describe() {
+    public BackupDescription describe() {
         return Backup.describe(location).get(0);
     }
 
-    void advanceClock(Duration time) {
+    public void advanceClock(Duration time) {
         aheadMs.addAndGet(time.toMillis());
     }
 
     /** Runs an action once, between the next cut that has something to copy and its first read. */
-    void beforeCopy(Runnable action) {
+    public void beforeCopy(Runnable action) {
         beforeCopy = action;
     }
 
-    WriterSettings settings() {
+    public WriterSettings settings() {
         final RemoteLog.Progress progress = (done, total) -> {
             final Runnable action = beforeCopy;
             beforeCopy = () -> {};
@@ -79,37 +82,37 @@ final class Store implements AutoCloseable {
                 () -> System.currentTimeMillis() + aheadMs.get());
     }
 
-    Writer writer(Cluster cluster) throws InterruptedException {
+    public Writer writer(Cluster cluster) throws InterruptedException {
         return writer(cluster.client());
     }
 
-    Writer writer(Client client) throws InterruptedException {
+    public Writer writer(Client client) throws InterruptedException {
         final String clusterId = client.admin().describeCluster().clusterId();
         objects.register(clusterId, true);
         return Writer.takeOver(client, objects, clusterId, settings());
     }
 
     /** Makes a point, however long the copy takes. */
-    static BackupDescription round(Writer writer) throws InterruptedException {
+    public static BackupDescription round(Writer writer) throws InterruptedException {
         return writer.round(System.nanoTime() + Duration.ofMinutes(2).toNanos());
     }
 
-    static boolean renew(Writer writer) throws InterruptedException {
+    public static boolean renew(Writer writer) throws InterruptedException {
         return writer.renew(System.nanoTime() + Duration.ofMinutes(2).toNanos());
     }
 
     /** Restores a topic of a point under a new name, and returns that name. */
-    String restoreCopy(Cluster cluster, String topic, Instant point) {
+    public String restoreCopy(Cluster cluster, String topic, Instant point) {
         final String name = "copy" + COPIES.incrementAndGet();
         restore().topic(topic, name).until(point).plan(cluster.client()).run();
         return name;
     }
 
-    List<String> restored(Cluster cluster, String topic, BackupDescription point) {
+    public List<String> restored(Cluster cluster, String topic, BackupDescription point) {
         return cluster.dump(restoreCopy(cluster, topic, point.lastPoint()));
     }
 
-    static List<Path> files(Path below) {
+    public static List<Path> files(Path below) {
         try (Stream<Path> files = Files.walk(below)) {
             return files.filter(Files::isRegularFile).toList();
         } catch (IOException | UncheckedIOException deletedMeanwhile) {
@@ -117,12 +120,12 @@ final class Store implements AutoCloseable {
         }
     }
 
-    static long sizeOf(Path below) {
+    public static long sizeOf(Path below) {
         return files(below).stream().mapToLong(file -> file.toFile().length()).sum();
     }
 
     /** Changes a byte of some text in every file that has it. */
-    static void corrupt(Path below, String text) throws IOException {
+    public static void corrupt(Path below, String text) throws IOException {
         for (Path file : files(below)) {
             final String content = Files.readString(file, ISO_8859_1);
             if (content.contains(text)) {
