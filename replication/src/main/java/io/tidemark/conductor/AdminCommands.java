@@ -18,6 +18,7 @@ import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
+import io.tidemark.wire.DrainAction;
 import io.tidemark.wire.ErrorCode;
 import java.util.List;
 import java.util.Locale;
@@ -111,7 +112,7 @@ public final class AdminCommands {
 
     private static ControllerRequest drainBroker(AdminCommand command) {
         if (command.settings().isEmpty()) {
-            return new DrainBroker(0, DrainBroker.Action.LIST);
+            return new DrainBroker(0, DrainAction.LIST);
         }
         checkKeys(command, AdminSettings.BROKER_ID, AdminSettings.DRAIN_ACTION);
         int broker = number(command, AdminSettings.BROKER_ID);
@@ -119,7 +120,7 @@ public final class AdminCommands {
             throw new IllegalArgumentException("unknown broker: broker=" + broker + "; ids are 0 or more");
         }
         String action = command.settings().getOrDefault(AdminSettings.DRAIN_ACTION, "");
-        return Stream.of(DrainBroker.Action.values())
+        return Stream.of(DrainAction.values())
                 .filter(known -> known.name().equals(action))
                 .map(known -> new DrainBroker(broker, known))
                 .findFirst()

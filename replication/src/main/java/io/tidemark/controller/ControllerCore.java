@@ -11,6 +11,7 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
 import io.tidemark.partition.Successors;
+import io.tidemark.wire.DrainAction;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -200,7 +201,7 @@ public final class ControllerCore {
             return Optional.of(new AdminResult.Rejected(
                     "unknown broker: broker=" + broker + ", liveBrokers=" + brokers.keySet() + "; check its id"));
         }
-        if (request.action() != DrainBroker.Action.RETIRE) {
+        if (request.action() != DrainAction.RETIRE) {
             return Optional.empty();
         }
         if (mark == DrainedBrokers.NONE) {

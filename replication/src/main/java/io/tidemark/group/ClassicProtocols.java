@@ -1,5 +1,6 @@
 package io.tidemark.group;
 
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.GroupRequest;
 import java.util.Collection;
 import java.util.Comparator;

@@ -4,6 +4,7 @@ import static io.tidemark.wire.GroupOffset.METADATA_LENGTH_MAX;
 import static io.tidemark.wire.GroupRequest.NAME_LENGTH_MAX;
 
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;

@@ -1,12 +1,12 @@
 package io.tidemark.group;
 
-import static io.tidemark.group.RecordFields.bytes;
-import static io.tidemark.group.RecordFields.string;
+import static io.tidemark.wire.RecordFields.bytes;
+import static io.tidemark.wire.RecordFields.string;
 
-import io.tidemark.group.RecordFields.Output;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.RecordFields.Output;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,11 +1,13 @@
 package io.tidemark.group;
 
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Reconcile;
+import io.tidemark.wire.RecordFields;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * The rebalances of a group in which the coordinator assigns, as in Kafka's consumer protocol (KIP-848). Each member
  * has an epoch of its own, and keeps reading the partitions that do not move. A member of the consumer protocol sends
  * only heartbeats. A <i>classic</i> member takes part through its joins and syncs. Native members are classic, and
- * allow these rebalances by a {@link RebalanceMark} in their subscription.
+ * allow these rebalances by a {@code RebalanceMark} in their subscription.
  *
  * <p>A partition is granted only while no member owns it or is giving it up, and only after that is stored (R42 in
  * docs/internals/protocol.md). Suppose that member A has t-0 and t-1 in epoch 1, and that B joins in epoch 2:

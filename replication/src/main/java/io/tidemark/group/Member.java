@@ -1,9 +1,11 @@
 package io.tidemark.group;
 
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.RebalanceMark;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

@@ -1,8 +1,10 @@
 package io.tidemark.group;
 
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.MemberDetails;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,7 +1,9 @@
 package io.tidemark.group;
 
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.GroupOffset;
+import io.tidemark.wire.RecordFields;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;

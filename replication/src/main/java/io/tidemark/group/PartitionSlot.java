@@ -1,6 +1,7 @@
 package io.tidemark.group;
 
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.RecordFields;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -18,6 +18,7 @@ import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.setting.LogSetting;
 import io.tidemark.log.setting.Setting;
+import io.tidemark.wire.DrainAction;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.Calendar;
@@ -61,7 +62,7 @@ class PurePackagesTest {
                     "io.tidemark.controller..",
                     "io.tidemark.image..",
                     "io.tidemark.text..")
-            .or(belongToAnyOf(FileNames.class, RetentionRules.class))
+            .or(belongToAnyOf(DrainAction.class, FileNames.class, RetentionRules.class))
             // The definitions of settings are immutable values.
             .or(belongToAnyOf(Setting.class, LogSetting.class, LogConfig.class, Duration.class));
 

@@ -24,6 +24,7 @@ import io.tidemark.coordination.internal.support.DurableFiles;
 import io.tidemark.coordination.internal.support.SystemSeam;
 import io.tidemark.coordination.internal.support.TypedPath;
 import io.tidemark.coordination.internal.support.TypedText;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.testing.StructureRules;
 import io.tidemark.testing.StructureRules.MainClasses;
 import java.nio.channels.FileChannel;
@@ -183,6 +184,15 @@ class ReplicationArchitectureTest {
                     "io.tidemark.pipeline..",
                     "io.tidemark.service..");
 
+    // What a client shares with these is in wire.
+    @ArchTest
+    static final ArchRule CLIENTS_DO_NOT_USE_THE_COORDINATORS_OR_THE_CONTROLLER = noClasses()
+            .that()
+            .resideInAPackage("io.tidemark.client..")
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage("io.tidemark.group..", "io.tidemark.controller..");
+
     @ArchTest
     static final ArchRule CONDUCTOR_PACKAGES_ARE_LAYERED = layeredArchitecture()
             .consideringOnlyDependenciesInAnyPackage("io.tidemark.conductor..")
@@ -214,13 +224,14 @@ class ReplicationArchitectureTest {
             .resideInAPackage("io.tidemark.broker..");
 
     @ArchTest
-    static final ArchRule WIRE_DEPENDS_ONLY_ON_THE_BUFFERS = noClasses()
+    static final ArchRule WIRE_DEPENDS_ONLY_ON_BUFFERS_AND_PARTITION_NAMES = noClasses()
             .that()
             .resideInAnyPackage("io.tidemark.wire..")
             .should()
             .dependOnClassesThat(resideInAPackage("io.tidemark..")
                     .and(not(resideInAPackage("io.tidemark.wire..")))
-                    .and(not(resideInAPackage("io.tidemark.log.memory"))));
+                    .and(not(resideInAPackage("io.tidemark.log.memory")))
+                    .and(not(belongToAnyOf(TopicPartition.class))));
 
     @ArchTest
     static final ArchRule LOG_INTERNALS_ARE_NOT_USED = noClasses()

@@ -17,6 +17,7 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StateVersion;
+import io.tidemark.wire.DrainAction;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -284,7 +285,7 @@ class ControllerCoreTest {
     void shouldRejectARequestThatItCannotExecute() {
         start(all());
         // The driver executes drains, so the core has no branch for them.
-        DrainBroker request = new DrainBroker(1, DrainBroker.Action.LIST);
+        DrainBroker request = new DrainBroker(1, DrainAction.LIST);
         core.admin(1, request);
 
         assertEquals(

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.tidemark.log.TopicPartition;
 import io.tidemark.testing.TestSeed;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
@@ -15,6 +16,7 @@ import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Entry;
 import io.tidemark.wire.GroupRequest.Membership;
 import io.tidemark.wire.GroupRequest.Reconcile;
+import io.tidemark.wire.RebalanceMark;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;

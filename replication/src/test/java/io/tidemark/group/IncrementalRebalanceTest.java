@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
@@ -13,6 +14,7 @@ import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Entry;
 import io.tidemark.wire.GroupRequest.Membership;
 import io.tidemark.wire.GroupRequest.Reconcile;
+import io.tidemark.wire.MemberDetails;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

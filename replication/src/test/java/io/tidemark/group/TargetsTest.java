@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.TopicPartition;
 import io.tidemark.testing.TestSeed;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Entry;
 import io.tidemark.wire.GroupRequest.Reconcile;
+import io.tidemark.wire.RebalanceMark;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IntSummaryStatistics;

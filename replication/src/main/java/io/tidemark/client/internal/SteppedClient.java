@@ -18,13 +18,13 @@ import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.agent.Metadata;
 import io.tidemark.client.internal.consumer.Consumers;
 import io.tidemark.client.internal.producer.Producers;
-import io.tidemark.controller.DrainBroker;
 import io.tidemark.transport.HostMemory;
 import io.tidemark.transport.TransportFactory;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
+import io.tidemark.wire.DrainAction;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
@@ -109,7 +109,7 @@ public final class SteppedClient {
         return ask(AdminRequests.throttle(settings, timeoutMs()), ErrorCode.NONE);
     }
 
-    public CompletableFuture<AdminReply> drain(int broker, DrainBroker.Action action) {
+    public CompletableFuture<AdminReply> drain(int broker, DrainAction action) {
         return ask(AdminRequests.drain(broker, action, timeoutMs()), ErrorCode.NONE);
     }
 

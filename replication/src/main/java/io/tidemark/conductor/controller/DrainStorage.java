@@ -15,6 +15,7 @@ import io.tidemark.coordination.TxnResult;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.wire.DrainAction;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -67,7 +68,7 @@ final class DrainStorage {
     }
 
     void handle(DrainBroker request, Consumer<AdminResult> reply) {
-        if (request.action() == DrainBroker.Action.LIST) {
+        if (request.action() == DrainAction.LIST) {
             reply.accept(core.drains());
         } else if (isChanging) {
             reply.accept(new AdminResult.Busy("another change of a drain is in progress; try again"));

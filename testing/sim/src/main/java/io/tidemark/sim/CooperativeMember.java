@@ -1,7 +1,7 @@
 package io.tidemark.sim;
 
-import io.tidemark.group.ConsumerProtocol;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;

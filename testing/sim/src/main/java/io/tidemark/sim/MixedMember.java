@@ -3,8 +3,8 @@ package io.tidemark.sim;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import io.tidemark.client.internal.SteppedClient;
-import io.tidemark.group.ConsumerProtocol;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;

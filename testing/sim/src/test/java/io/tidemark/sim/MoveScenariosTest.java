@@ -4,10 +4,10 @@ import static io.tidemark.sim.Checks.assertEquals;
 import static io.tidemark.sim.Checks.assertTrue;
 
 import io.tidemark.client.internal.SteppedClient;
-import io.tidemark.controller.DrainBroker.Action;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.LaneView.ReplicaView;
+import io.tidemark.wire.DrainAction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -105,20 +105,23 @@ final class MoveScenariosTest {
         SteppedClient client = scenario.client.client();
         scenario.commit(5);
         SimBroker drained = scenario.leader();
-        assertTrue(succeedsDespiteAFailover(scenario, client.drain(drained.id, Action.START)), () -> "the start");
-        assertEquals(false, succeeds(scenario, client.drain(drained.id, Action.RETIRE)));
+        assertTrue(succeedsDespiteAFailover(scenario, client.drain(drained.id, DrainAction.START)), () -> "the start");
+        assertEquals(false, succeeds(scenario, client.drain(drained.id, DrainAction.RETIRE)));
         assertPlacedElsewhere(scenario, "during", drained);
         List<Integer> others = new ArrayList<>(List.of(1, 2, 3, 4));
         others.remove((Integer) drained.id);
         assertTrue(succeeds(scenario, client.reassign(SimClient.TOPIC, 0, others)), () -> "the move");
         scenario.await(
                 "the end of the move", () -> scenario.record().assignment().equals(others));
-        assertTrue(succeedsDespiteAFailover(scenario, client.drain(drained.id, Action.RETIRE)), () -> "the retirement");
+        assertTrue(
+                succeedsDespiteAFailover(scenario, client.drain(drained.id, DrainAction.RETIRE)),
+                () -> "the retirement");
         scenario.kill(drained);
         scenario.restart(drained);
         assertPlacedElsewhere(scenario, "after", drained);
         assertEquals(false, succeeds(scenario, client.reassign(SimClient.TOPIC, 0, List.of(1, 2, 3, 4))));
-        assertTrue(succeedsDespiteAFailover(scenario, client.drain(drained.id, Action.CANCEL)), () -> "the cancel");
+        assertTrue(
+                succeedsDespiteAFailover(scenario, client.drain(drained.id, DrainAction.CANCEL)), () -> "the cancel");
         assertTrue(succeeds(scenario, client.createTopic("again", 1, 4, 2, false)), () -> "a topic on all brokers");
         scenario.commit(5);
     }

@@ -1,7 +1,5 @@
 package io.tidemark.kafka.coordinator;
 
-import io.tidemark.group.ConsumerProtocol;
-import io.tidemark.group.MemberDetails;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.ItemSteps;
@@ -11,9 +9,11 @@ import io.tidemark.kafka.message.KafkaErrors;
 import io.tidemark.kafka.message.TopicIds;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.ResourceType;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.MemberDetails;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

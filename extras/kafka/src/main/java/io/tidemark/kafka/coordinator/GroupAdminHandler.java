@@ -1,6 +1,5 @@
 package io.tidemark.kafka.coordinator;
 
-import io.tidemark.group.MemberDetails;
 import io.tidemark.kafka.call.ItemSteps;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.call.KafkaOperations;
@@ -9,6 +8,7 @@ import io.tidemark.security.ResourceType;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.MemberDetails;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.group.ConsumerProtocol;
 import io.tidemark.metadata.MetadataJson;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.GroupRequest.Join;
 import io.tidemark.wire.GroupRequest.Reconcile;
 import io.tidemark.wire.ReplicaNotice;

@@ -1,11 +1,11 @@
 package io.tidemark.tools.compat;
 
-import io.tidemark.group.ConsumerProtocol;
-import io.tidemark.group.RebalanceMark;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.RebalanceMark;
 import io.tidemark.wire.ReplicaNotice;
 import io.tidemark.wire.ReplicaNotice.Kind;
 import io.tidemark.wire.sbe.DescribeBrokerReplyEncoder;

@@ -1,12 +1,12 @@
 package io.tidemark.client.internal.admin;
 
 import io.tidemark.client.NewTopic;
-import io.tidemark.controller.DrainBroker;
 import io.tidemark.image.TopicConfig;
 import io.tidemark.image.TopicKey;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminSettings;
+import io.tidemark.wire.DrainAction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -89,8 +89,8 @@ public final class AdminRequests {
         return new AdminCommand(AdminOperation.REPLICATION_THROTTLE.code(), timeoutMs, "", settings, List.of());
     }
 
-    public static AdminCommand drain(int broker, DrainBroker.Action action, int timeoutMs) {
-        final Map<String, String> settings = action == DrainBroker.Action.LIST
+    public static AdminCommand drain(int broker, DrainAction action, int timeoutMs) {
+        final Map<String, String> settings = action == DrainAction.LIST
                 ? Map.of()
                 : Map.of(AdminSettings.BROKER_ID, Integer.toString(broker), AdminSettings.DRAIN_ACTION, action.name());
         return new AdminCommand(AdminOperation.DRAIN_BROKER.code(), timeoutMs, "", settings, List.of());

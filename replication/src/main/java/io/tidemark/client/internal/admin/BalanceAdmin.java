@@ -10,11 +10,11 @@ import io.tidemark.client.PartitionOutcome;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
-import io.tidemark.controller.DrainBroker.Action;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
+import io.tidemark.wire.DrainAction;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -62,7 +62,7 @@ final class BalanceAdmin {
         if (brokers.isEmpty()) {
             throw new IllegalArgumentException("no brokers given: brokers=[]; specify at least one");
         }
-        brokers.forEach(broker -> drainStep(broker, Action.CHECK));
+        brokers.forEach(broker -> drainStep(broker, DrainAction.CHECK));
         warnOfMembers(brokers);
         final MoveRun.Goal goal = new MoveRun.Goal(
                 (layout, closed) -> planDrain(layout, closed, brokers),
@@ -70,9 +70,9 @@ final class BalanceAdmin {
                 () -> requireNotCancelled(brokers),
                 List.of());
         final MoveProgress result =
-                run(goal, options, () -> brokers.forEach(broker -> drainStep(broker, Action.START)));
+                run(goal, options, () -> brokers.forEach(broker -> drainStep(broker, DrainAction.START)));
         if (!options.isDryRun()) {
-            brokers.forEach(broker -> drainStep(broker, Action.RETIRE));
+            brokers.forEach(broker -> drainStep(broker, DrainAction.RETIRE));
         }
         return result;
     }
@@ -110,12 +110,12 @@ final class BalanceAdmin {
     /** Another run may have retired a broker, which is then not listed unless it is running. */
     private void requireNotCancelled(List<Integer> brokers) {
         final Set<Integer> drained = drained().keySet();
-        brokers.stream().filter(broker -> !drained.contains(broker)).forEach(id -> drainStep(id, Action.RETIRE));
+        brokers.stream().filter(broker -> !drained.contains(broker)).forEach(id -> drainStep(id, DrainAction.RETIRE));
     }
 
     void cancelDrain(int broker) {
-        final boolean wasDraining = drainStep(broker, Action.CHECK).get(broker) == DrainState.DRAINING;
-        drainStep(broker, Action.CANCEL);
+        final boolean wasDraining = drainStep(broker, DrainAction.CHECK).get(broker) == DrainState.DRAINING;
+        drainStep(broker, DrainAction.CANCEL);
         if (!wasDraining) {
             return;
         }
@@ -225,10 +225,10 @@ final class BalanceAdmin {
     }
 
     Map<Integer, DrainState> drained() {
-        return drainStep(0, Action.LIST);
+        return drainStep(0, DrainAction.LIST);
     }
 
-    private Map<Integer, DrainState> drainStep(int broker, Action action) {
+    private Map<Integer, DrainState> drainStep(int broker, DrainAction action) {
         final Map<Integer, DrainState> states = new TreeMap<>();
         for (AdminReply.Result result : admin.drain(broker, action).results()) {
             states.put(result.partition(), DrainState.valueOf(result.message()));

@@ -24,7 +24,6 @@ import io.tidemark.client.internal.agent.MetadataReplyReader;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.client.internal.support.TopicNames;
-import io.tidemark.controller.DrainBroker;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.security.ResourceType;
@@ -33,6 +32,7 @@ import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
 import io.tidemark.wire.AdminSettings;
+import io.tidemark.wire.DrainAction;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
 import io.tidemark.wire.ReplicaNotice;
@@ -283,9 +283,9 @@ public final class ClientAdmin implements Admin {
         return new BalanceAdmin(this).setReplicationFactor(topic, factor, options);
     }
 
-    AdminReply drain(int broker, DrainBroker.Action action) {
+    AdminReply drain(int broker, DrainAction action) {
         return change(
-                action == DrainBroker.Action.LIST ? "listing drained brokers" : "draining broker " + broker,
+                action == DrainAction.LIST ? "listing drained brokers" : "draining broker " + broker,
                 AdminRequests.drain(broker, action, brokerTimeoutMs()),
                 ErrorCode.NONE,
                 deadlineNs());

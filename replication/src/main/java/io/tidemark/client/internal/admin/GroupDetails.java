@@ -1,10 +1,10 @@
 package io.tidemark.client.internal.admin;
 
 import io.tidemark.client.ConsumerGroupDescription;
-import io.tidemark.group.ConsumerProtocol;
-import io.tidemark.group.MemberDetails;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.MemberDetails;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;

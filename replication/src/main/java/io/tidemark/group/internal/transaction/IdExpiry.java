@@ -1,7 +1,7 @@
 package io.tidemark.group.internal.transaction;
 
 import io.tidemark.group.GroupLog;
-import io.tidemark.group.RecordFields;
+import io.tidemark.wire.RecordFields;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

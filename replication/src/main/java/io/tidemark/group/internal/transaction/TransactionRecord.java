@@ -1,8 +1,8 @@
 package io.tidemark.group.internal.transaction;
 
 import io.tidemark.group.GroupLog;
-import io.tidemark.group.RecordFields;
 import io.tidemark.partition.PartitionId;
+import io.tidemark.wire.RecordFields;
 import io.tidemark.wire.TransactionRef;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;

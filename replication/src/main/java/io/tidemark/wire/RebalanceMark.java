@@ -1,10 +1,12 @@
-package io.tidemark.group;
+package io.tidemark.wire;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import org.jetbrains.annotations.ApiStatus;
 
 /** What a native member allows, as the end of its subscription's user data. Leaders ignore it. */
+@ApiStatus.Internal
 public enum RebalanceMark {
     NONE(""),
     /** The coordinator may assign. */
@@ -23,7 +25,7 @@ public enum RebalanceMark {
     }
 
     /** The user data must be only the hash and this mark. */
-    boolean isIn(byte[] subscription) {
+    public boolean isIn(byte[] subscription) {
         byte[] mark = bytes();
         int from = subscription.length - mark.length;
         int lengthAt = from - 2 * Integer.BYTES;

@@ -1,19 +1,21 @@
-package io.tidemark.group;
+package io.tidemark.wire;
 
 import io.tidemark.log.TopicPartition;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * What the description of an incremental group has in place of a member's subscription. The encoding starts with a
  * subscription, so that tools for classic groups can read it.
  */
+@ApiStatus.Internal
 public record MemberDetails(
         Set<String> names, String pattern, String rack, int epoch, boolean isClassic, List<TopicPartition> target) {
 
-    byte[] encode() {
+    public byte[] encode() {
         byte[] rest = new RecordFields.Output()
                 .string(pattern)
                 .string(rack)

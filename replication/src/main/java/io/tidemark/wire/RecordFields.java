@@ -1,16 +1,18 @@
-package io.tidemark.group;
+package io.tidemark.wire;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import org.jetbrains.annotations.ApiStatus;
 
 /** Reads and writes the fields of the records in the groups topic. */
+@ApiStatus.Internal
 public final class RecordFields {
     private RecordFields() {}
 
-    static boolean flag(ByteBuffer in) {
+    public static boolean flag(ByteBuffer in) {
         return in.get() != 0;
     }
 
@@ -18,7 +20,7 @@ public final class RecordFields {
         return new String(bytes(in), UTF_8);
     }
 
-    static byte[] bytes(ByteBuffer in) {
+    public static byte[] bytes(ByteBuffer in) {
         int length = in.getInt();
         if (length < 0 || length > in.remaining()) {
             throw new BufferUnderflowException();
@@ -41,12 +43,12 @@ public final class RecordFields {
             return int32((int) (value >>> Integer.SIZE)).int32((int) value);
         }
 
-        Output flag(boolean value) {
+        public Output flag(boolean value) {
             out.write(value ? 1 : 0);
             return this;
         }
 
-        Output bytes(byte[] value) {
+        public Output bytes(byte[] value) {
             int32(value.length);
             out.writeBytes(value);
             return this;

@@ -1,4 +1,4 @@
-package io.tidemark.group;
+package io.tidemark.wire;
 
 import io.tidemark.log.TopicPartition;
 import java.io.ByteArrayOutputStream;
@@ -12,11 +12,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jetbrains.annotations.ApiStatus;
 
 /**
  * Kafka's encoding of subscriptions and assignments, so that its tools and clients can share a group. Writes version 0.
  * Later versions only append fields.
  */
+@ApiStatus.Internal
 public final class ConsumerProtocol {
     public static final String TYPE = "consumer";
 
@@ -103,7 +105,7 @@ public final class ConsumerProtocol {
     }
 
     /** Returns the partitions that a cooperative member keeps while it joins. Version 0 ends before that list. */
-    static List<TopicPartition> decodeOwned(byte[] subscription) {
+    public static List<TopicPartition> decodeOwned(byte[] subscription) {
         try {
             return getPartitions(afterUserData(subscription));
         } catch (BufferUnderflowException | IllegalArgumentException absent) {
