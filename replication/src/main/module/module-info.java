@@ -32,8 +32,8 @@ module tidemark.replication {
     exports io.tidemark.wire.sbe to io.tidemark.kafka;
 
     // For the Kafka listener and the Spring Boot starter.
-    exports io.tidemark.group to io.tidemark.kafka;
-    exports io.tidemark.image to io.tidemark.kafka, io.tidemark.spring;
+    exports io.tidemark.coordinator.group to io.tidemark.kafka;
+    exports io.tidemark.metadata.image to io.tidemark.kafka, io.tidemark.spring;
     exports io.tidemark.text to io.tidemark.kafka, io.tidemark.spring, io.tidemark.backup;
 
     // For the Spring Boot starter.

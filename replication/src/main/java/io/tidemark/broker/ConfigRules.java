@@ -6,7 +6,7 @@ import io.tidemark.broker.internal.MemoryDefaults;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.internal.UriLogin;
-import io.tidemark.image.TopicConfig;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.text.Spelling;
 import io.tidemark.transport.NettyTransport;

@@ -9,7 +9,7 @@ import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.coordination.internal.support.Uninterruptibly;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.replica.BrokerLife;
-import io.tidemark.move.Store;
+import io.tidemark.metadata.move.Store;
 import io.tidemark.text.LogText;
 import java.io.IOException;
 import java.io.UncheckedIOException;

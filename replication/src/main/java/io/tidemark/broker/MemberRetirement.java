@@ -2,11 +2,11 @@ package io.tidemark.broker;
 
 import io.tidemark.broker.internal.BrokerAgents;
 import io.tidemark.coordination.CoordinationServer;
-import io.tidemark.image.ClusterImage;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
-import io.tidemark.move.MoveSteps;
-import io.tidemark.move.Store;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.move.MoveSteps;
+import io.tidemark.metadata.move.Store;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;

@@ -2,11 +2,11 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.LeaseHolder;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.Endpoint;
-import io.tidemark.image.StorageReport;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.Endpoint;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

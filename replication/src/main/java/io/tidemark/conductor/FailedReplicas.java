@@ -3,7 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.RoleDriver.Fault;
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.StoredPartition;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import java.util.HashMap;

@@ -11,7 +11,7 @@ import io.tidemark.conductor.session.MoveParticipant;
 import io.tidemark.conductor.session.Registration;
 import io.tidemark.conductor.session.RegistrationProbe;
 import io.tidemark.conductor.session.RollbackDetector;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.transport.Transport;

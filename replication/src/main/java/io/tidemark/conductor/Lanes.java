@@ -1,7 +1,7 @@
 package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.ClusterView;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.wire.PartitionLanes;

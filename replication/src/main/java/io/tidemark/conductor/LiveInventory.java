@@ -2,16 +2,16 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.StoredPartition;
-import io.tidemark.image.TopicState;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.replica.BrokerLife;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.metadata.image.TopicState;
+import io.tidemark.metadata.rebuild.LogScan;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
-import io.tidemark.rebuild.LogScan;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

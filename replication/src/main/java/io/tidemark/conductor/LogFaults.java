@@ -2,12 +2,12 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.RoleDriver.Fault;
 import io.tidemark.conductor.cluster.StoredPartition;
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

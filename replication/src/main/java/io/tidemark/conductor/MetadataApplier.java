@@ -3,7 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.StateReader;
 import io.tidemark.conductor.cluster.StoredPartition;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.InvariantException;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.StoreRollback;

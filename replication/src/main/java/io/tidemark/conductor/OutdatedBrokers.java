@@ -2,7 +2,7 @@ package io.tidemark.conductor;
 
 import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.failure.ControllerEviction;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.Replica;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.coordination.EnsembleMember;
-import io.tidemark.image.LogEnd;
+import io.tidemark.metadata.image.LogEnd;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

@@ -1,12 +1,12 @@
 package io.tidemark.conductor;
 
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.retention.RetentionRules;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicConfig;
+import io.tidemark.metadata.image.TopicState;
+import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.TopicState;
 import java.util.List;
 
 /** The result of a {@link ControllerRequest}. Messages are shown to the user. */

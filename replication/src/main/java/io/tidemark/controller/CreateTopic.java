@@ -1,6 +1,6 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.TopicConfig;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.partition.Durability;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.Tombstone;
+import io.tidemark.metadata.image.Tombstone;
 import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.Set;

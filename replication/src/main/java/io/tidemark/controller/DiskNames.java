@@ -1,9 +1,9 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
 import io.tidemark.log.replica.shared.FileNames;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;

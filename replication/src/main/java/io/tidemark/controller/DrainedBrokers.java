@@ -1,6 +1,6 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.GrowthScope;
-import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.GrowthScope;
+import io.tidemark.metadata.image.TopicConfig;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicKey;
+import io.tidemark.metadata.image.TopicConfig;
+import io.tidemark.metadata.image.TopicKey;
 import io.tidemark.partition.Durability;
 import io.tidemark.text.LogText;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.LogEnd;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.LogEnd;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

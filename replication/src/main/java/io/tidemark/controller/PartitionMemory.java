@@ -1,7 +1,7 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.partition.PartitionState;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StoreRollback;

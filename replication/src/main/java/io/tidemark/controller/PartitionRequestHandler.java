@@ -1,8 +1,8 @@
 package io.tidemark.controller;
 
 import io.tidemark.controller.PartitionResult.Outcome;
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import java.util.ArrayList;

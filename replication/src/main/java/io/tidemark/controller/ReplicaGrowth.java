@@ -1,8 +1,8 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.GrowthScope;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.GrowthScope;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

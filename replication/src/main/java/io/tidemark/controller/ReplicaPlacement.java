@@ -1,6 +1,6 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;

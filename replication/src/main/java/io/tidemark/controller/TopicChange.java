@@ -1,6 +1,6 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionState;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.GrowthScope;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.GrowthScope;
+import io.tidemark.metadata.image.TopicState;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.LogEnd;
+import io.tidemark.metadata.image.LogEnd;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
 import java.util.ArrayList;

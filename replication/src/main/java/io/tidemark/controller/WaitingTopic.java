@@ -1,7 +1,7 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.TopicConfig;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.RecordLoss;
 import io.tidemark.partition.StoreRollback;

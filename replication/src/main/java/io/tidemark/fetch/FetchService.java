@@ -1,6 +1,5 @@
 package io.tidemark.fetch;
 
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
@@ -8,6 +7,7 @@ import io.tidemark.log.OffsetOutOfRangeException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.replica.shared.EpochEnd;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.FetchCheck;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;

@@ -1,6 +1,6 @@
 package io.tidemark.fetch;
 
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.Replica;
 import io.tidemark.transport.Transport;
 import io.tidemark.wire.PartitionLanes;

@@ -1,6 +1,6 @@
 package io.tidemark.fetch;
 
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.EpochHistory;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;

@@ -1,7 +1,7 @@
 package io.tidemark.metadata;
 
 import io.tidemark.coordination.Entry;
-import io.tidemark.image.Endpoint;
+import io.tidemark.metadata.image.Endpoint;
 import java.util.List;
 import java.util.stream.Stream;
 

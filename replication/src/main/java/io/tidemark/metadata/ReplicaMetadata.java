@@ -2,7 +2,7 @@ package io.tidemark.metadata;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionState;
 import java.util.List;
 import java.util.Optional;

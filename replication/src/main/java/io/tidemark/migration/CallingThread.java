@@ -1,6 +1,6 @@
 package io.tidemark.migration;
 
-import io.tidemark.move.MoveFailure;
+import io.tidemark.metadata.move.MoveFailure;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

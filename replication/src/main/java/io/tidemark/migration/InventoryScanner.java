@@ -10,7 +10,7 @@ import io.tidemark.log.replica.BrokerLife;
 import io.tidemark.log.replica.shared.StorageIdentity;
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.Condition;
-import io.tidemark.rebuild.LogScan;
+import io.tidemark.metadata.rebuild.LogScan;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

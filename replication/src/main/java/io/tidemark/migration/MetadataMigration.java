@@ -2,10 +2,10 @@ package io.tidemark.migration;
 
 import io.tidemark.metadata.MoveRecord;
 import io.tidemark.metadata.StoreMarker;
-import io.tidemark.move.LiveMove;
-import io.tidemark.move.MoveSteps;
-import io.tidemark.move.StoreContents;
-import io.tidemark.move.StoreFence;
+import io.tidemark.metadata.move.LiveMove;
+import io.tidemark.metadata.move.MoveSteps;
+import io.tidemark.metadata.move.StoreContents;
+import io.tidemark.metadata.move.StoreFence;
 import java.security.SecureRandom;
 import java.util.Optional;
 import java.util.UUID;

@@ -3,7 +3,7 @@ package io.tidemark.migration;
 import io.tidemark.coordination.Key;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
-import io.tidemark.move.StoreContents;
+import io.tidemark.metadata.move.StoreContents;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.Map;

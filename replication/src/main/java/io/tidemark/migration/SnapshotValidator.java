@@ -6,7 +6,7 @@ import io.tidemark.coordination.Txn;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
-import io.tidemark.move.StoreContents;
+import io.tidemark.metadata.move.StoreContents;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;

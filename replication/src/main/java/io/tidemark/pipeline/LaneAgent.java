@@ -1,7 +1,7 @@
 package io.tidemark.pipeline;
 
 import io.tidemark.fetch.LoadScheduler;
-import io.tidemark.image.ClusterImage;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.metrics.internal.Traffic;

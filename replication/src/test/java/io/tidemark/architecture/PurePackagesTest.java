@@ -37,8 +37,9 @@ import java.util.random.RandomGeneratorFactory;
         packages = {
             "io.tidemark.partition",
             "io.tidemark.controller",
-            "io.tidemark.image",
-            "io.tidemark.group",
+            "io.tidemark.metadata.image",
+            "io.tidemark.coordinator.group",
+            "io.tidemark.coordinator.transaction",
             "io.tidemark.text"
         },
         importOptions = ImportOption.DoNotIncludeTests.class)
@@ -60,7 +61,7 @@ class PurePackagesTest {
                     "org.jspecify.annotations",
                     "io.tidemark.partition..",
                     "io.tidemark.controller..",
-                    "io.tidemark.image..",
+                    "io.tidemark.metadata.image..",
                     "io.tidemark.text..")
             .or(belongToAnyOf(DrainAction.class, FileNames.class, RetentionRules.class))
             // The definitions of settings are immutable values.
@@ -69,7 +70,7 @@ class PurePackagesTest {
     @ArchTest
     static final ArchRule DECISIONS_DEPEND_ON_DATA_ONLY = classes()
             .that()
-            .resideOutsideOfPackage("io.tidemark.group..")
+            .resideOutsideOfPackage("io.tidemark.coordinator..")
             .should()
             .onlyDependOnClassesThat(DATA);
 
@@ -77,10 +78,14 @@ class PurePackagesTest {
     @ArchTest
     static final ArchRule GROUPS_DEPEND_ON_DATA_AND_MESSAGES_ONLY = classes()
             .that()
-            .resideInAPackage("io.tidemark.group..")
+            .resideInAPackage("io.tidemark.coordinator..")
             .should()
             .onlyDependOnClassesThat(DATA.or(resideInAnyPackage(
-                            "io.tidemark.group..", "io.tidemark.wire", "java.nio", "java.nio.charset"))
+                            "io.tidemark.coordinator.group",
+                            "io.tidemark.coordinator.transaction",
+                            "io.tidemark.wire",
+                            "java.nio",
+                            "java.nio.charset"))
                     .or(belongToAnyOf(TopicPartition.class, ByteArrayOutputStream.class)));
 
     // These are in the allowed packages. A RandomGenerator must be passed in.
@@ -117,5 +122,5 @@ class PurePackagesTest {
             .resideInAPackage("io.tidemark.partition..")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage("io.tidemark.controller..", "io.tidemark.image..");
+            .resideInAnyPackage("io.tidemark.controller..", "io.tidemark.metadata.image..");
 }

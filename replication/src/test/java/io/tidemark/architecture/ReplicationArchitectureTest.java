@@ -59,7 +59,7 @@ class ReplicationArchitectureTest {
             .resideInAnyPackage("io.tidemark.pipeline..", "io.tidemark.fetch..")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage("io.tidemark.controller..", "io.tidemark.group..", "io.tidemark.service..");
+            .resideInAnyPackage("io.tidemark.controller..", "io.tidemark.coordinator..");
 
     // Migration blocks and uses real files, time and randomness, so brokers and clients must not call it.
     @ArchTest
@@ -82,7 +82,7 @@ class ReplicationArchitectureTest {
     @ArchTest
     static final ArchRule THE_TRANSACTION_COORDINATOR_HAS_ITS_PACKAGE = noClasses()
             .that()
-            .resideInAPackage("io.tidemark.group..")
+            .resideInAPackage("io.tidemark.coordinator..")
             .and()
             .haveSimpleNameStartingWith("Transaction")
             .should()
@@ -112,8 +112,6 @@ class ReplicationArchitectureTest {
                     "io.tidemark.client..",
                     "io.tidemark.broker..",
                     "io.tidemark.migration..",
-                    "io.tidemark.move..",
-                    "io.tidemark.rebuild..",
                     "io.tidemark.security..")
             .should()
             .dependOnClassesThat()
@@ -165,7 +163,7 @@ class ReplicationArchitectureTest {
     static final ArchRule ONLY_METADATA_MIGRATION_AND_HTTP_USE_JSON = noClasses()
             .that()
             .resideOutsideOfPackages(
-                    "io.tidemark.metadata..", "io.tidemark.migration..", "io.tidemark.broker.internal.http")
+                    "io.tidemark.metadata", "io.tidemark.migration..", "io.tidemark.broker.internal.http")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("com.fasterxml.jackson..");
@@ -182,7 +180,7 @@ class ReplicationArchitectureTest {
                     "io.tidemark.conductor..",
                     "io.tidemark.fetch..",
                     "io.tidemark.pipeline..",
-                    "io.tidemark.service..");
+                    "io.tidemark.coordinator.service..");
 
     // What a client shares with these is in wire.
     @ArchTest
@@ -191,7 +189,7 @@ class ReplicationArchitectureTest {
             .resideInAPackage("io.tidemark.client..")
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage("io.tidemark.group..", "io.tidemark.controller..");
+            .resideInAnyPackage("io.tidemark.coordinator..", "io.tidemark.controller..");
 
     @ArchTest
     static final ArchRule CONDUCTOR_PACKAGES_ARE_LAYERED = layeredArchitecture()
@@ -261,8 +259,8 @@ class ReplicationArchitectureTest {
                     "io.tidemark.conductor..",
                     "io.tidemark.broker..",
                     "io.tidemark.migration..",
-                    "io.tidemark.move..",
-                    "io.tidemark.rebuild..",
+                    "io.tidemark.metadata.move..",
+                    "io.tidemark.metadata.rebuild..",
                     "io.tidemark.coordination..")
             .and()
             .haveNameNotMatching(".*\\.BrokerAddresses(\\$.*)?")
@@ -324,8 +322,6 @@ class ReplicationArchitectureTest {
             .resideInAnyPackage(
                     "io.tidemark.metadata..",
                     "io.tidemark.migration..",
-                    "io.tidemark.move..",
-                    "io.tidemark.rebuild..",
                     "io.tidemark.wire..",
                     "io.tidemark.fetch..",
                     "io.tidemark.transport..")

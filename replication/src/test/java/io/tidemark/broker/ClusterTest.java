@@ -3,12 +3,12 @@ package io.tidemark.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.Release;
+import io.tidemark.metadata.image.TopicState;
+import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

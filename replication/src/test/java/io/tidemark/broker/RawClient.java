@@ -2,12 +2,12 @@ package io.tidemark.broker;
 
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 
-import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.RecordCursor;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.image.TopicState;
+import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.ConnectionHandler;
 import io.tidemark.transport.Frame;

@@ -1,9 +1,9 @@
 package io.tidemark.broker;
 
-import io.tidemark.image.TopicState;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Compression;
 import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.TransactionTable;

@@ -2,12 +2,12 @@ package io.tidemark.conductor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.image.TopicState;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

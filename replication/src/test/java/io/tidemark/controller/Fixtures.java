@@ -1,7 +1,7 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.replica.shared.FileNames;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;

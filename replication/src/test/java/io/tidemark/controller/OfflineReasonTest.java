@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.LogEnd;
-import io.tidemark.image.TopicConfig;
 import io.tidemark.log.replica.shared.FileNames;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.LogEnd;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

@@ -1,7 +1,7 @@
 package io.tidemark.controller;
 
-import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
+import io.tidemark.metadata.image.TopicState;
+import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

@@ -3,9 +3,9 @@ package io.tidemark.controller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.TopicConfig;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.Durability;
 import java.util.ArrayList;
 import java.util.List;

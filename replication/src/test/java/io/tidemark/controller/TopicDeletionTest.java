@@ -3,9 +3,9 @@ package io.tidemark.controller;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
+import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;

@@ -2,8 +2,8 @@ package io.tidemark.fetch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.replica.shared.FileNames;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.Schema;
 import java.util.List;

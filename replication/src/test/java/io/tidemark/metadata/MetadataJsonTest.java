@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.GrowthScope;
-import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicState;
 import io.tidemark.log.replica.shared.FileNames;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.GrowthScope;
+import io.tidemark.metadata.image.TopicConfig;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.AcceptedRecords;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;

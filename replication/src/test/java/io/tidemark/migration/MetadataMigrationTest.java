@@ -18,7 +18,7 @@ import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.local.LocalStore;
 import io.tidemark.metadata.MetadataKeys;
-import io.tidemark.move.StoreContents;
+import io.tidemark.metadata.move.StoreContents;
 import java.lang.reflect.Field;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.image.TopicState;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
@@ -17,6 +16,7 @@ import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.metadata.Inventory.EpochStart;
 import io.tidemark.metadata.Inventory.LogSummary;
 import io.tidemark.metadata.ReplicaMetadata;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

@@ -1,7 +1,7 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.image.StorageReport;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.context.ConductorProxy;

@@ -1,10 +1,10 @@
 package io.tidemark.pipeline;
 
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.replica.shared.FileNames;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;

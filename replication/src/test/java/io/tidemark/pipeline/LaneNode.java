@@ -1,11 +1,12 @@
 package io.tidemark.pipeline;
 
+import io.tidemark.coordinator.group.GroupFixtures;
+import io.tidemark.coordinator.service.GroupService;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
-import io.tidemark.group.GroupFixtures;
-import io.tidemark.image.ClusterImage;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.partition.LagLimit;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -24,7 +25,6 @@ import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.pipeline.state.LogHandle;
 import io.tidemark.pipeline.state.PartitionGauge;
 import io.tidemark.security.internal.BrokerSecurity;
-import io.tidemark.service.GroupService;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.LinkedHashMap;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.replica.shared.FileNames;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.LagLimit;
 import io.tidemark.partition.PartitionId;

@@ -3,7 +3,6 @@ package io.tidemark.pipeline;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.conductor.MaintenanceAgent;
-import io.tidemark.image.TopicConfig;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
@@ -11,6 +10,7 @@ import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.io.SystemFileSystem;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.partition.ProducerMemory;
 import io.tidemark.pipeline.state.LogHandle;
 import io.tidemark.pipeline.state.PartitionRole;

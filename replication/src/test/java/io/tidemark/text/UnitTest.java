@@ -8,7 +8,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.ProducerConfig;
-import io.tidemark.image.TopicConfig;
+import io.tidemark.metadata.image.TopicConfig;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Properties;

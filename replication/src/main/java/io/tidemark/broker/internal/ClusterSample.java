@@ -1,7 +1,7 @@
 package io.tidemark.broker.internal;
 
 import io.tidemark.client.internal.support.RetryTopics;
-import io.tidemark.image.StorageReport;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package io.tidemark.broker.internal;
 
-import io.tidemark.image.StorageReport;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import java.io.File;

@@ -1,6 +1,6 @@
 package io.tidemark.broker.internal;
 
-import io.tidemark.image.ClusterImage;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metrics.Metric;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.wire.GroupsTopic;

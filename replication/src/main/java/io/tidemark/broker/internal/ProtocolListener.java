@@ -2,8 +2,8 @@ package io.tidemark.broker.internal;
 
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerState;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.Endpoint;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.Endpoint;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.InboundLimits;

@@ -1,9 +1,9 @@
 package io.tidemark.broker.internal;
 
 import io.tidemark.client.internal.admin.ClusterReader;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;

@@ -1,7 +1,7 @@
 package io.tidemark.broker.internal;
 
 import io.tidemark.conductor.ConductorAgent;
-import io.tidemark.image.ClusterImage;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.context.LeaseRule;
 import java.util.List;

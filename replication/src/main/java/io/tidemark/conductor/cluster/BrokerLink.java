@@ -1,9 +1,9 @@
 package io.tidemark.conductor.cluster;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.LogEnd;
-import io.tidemark.image.TopicState;
 import io.tidemark.metadata.MetadataJson;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.LogEnd;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.Successors;

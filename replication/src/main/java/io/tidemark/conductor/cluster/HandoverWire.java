@@ -1,6 +1,6 @@
 package io.tidemark.conductor.cluster;
 
-import io.tidemark.image.LogEnd;
+import io.tidemark.metadata.image.LogEnd;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Successors;
 import java.util.List;

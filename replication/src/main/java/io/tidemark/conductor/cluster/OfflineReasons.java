@@ -1,8 +1,8 @@
 package io.tidemark.conductor.cluster;
 
 import io.tidemark.controller.OfflineReason;
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import java.util.Collection;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.tidemark.conductor.cluster;
 
 import io.tidemark.coordination.Version;
-import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
+import io.tidemark.metadata.image.TopicState;
+import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.StateVersion;

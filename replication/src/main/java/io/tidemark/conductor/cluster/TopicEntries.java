@@ -2,10 +2,10 @@ package io.tidemark.conductor.cluster;
 
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
-import io.tidemark.image.TopicState;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import java.util.ArrayList;
 import java.util.HashMap;

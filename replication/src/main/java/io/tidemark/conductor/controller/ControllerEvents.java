@@ -2,9 +2,9 @@ package io.tidemark.conductor.controller;
 
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.coordination.Key;
-import io.tidemark.image.LogEnd;
-import io.tidemark.image.TopicState;
 import io.tidemark.metadata.MetadataFormatException;
+import io.tidemark.metadata.image.LogEnd;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Successors;

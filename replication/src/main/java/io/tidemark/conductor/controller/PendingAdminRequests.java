@@ -3,7 +3,7 @@ package io.tidemark.conductor.controller;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.TopicChange;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.TopicState;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.tidemark.conductor.controller;
 
 import io.tidemark.conductor.cluster.Backoff;
 import io.tidemark.conductor.cluster.BrokerLink;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,7 +1,7 @@
 package io.tidemark.conductor.failure;
 
 import io.tidemark.conductor.cluster.Handshakes;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.Replica;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;

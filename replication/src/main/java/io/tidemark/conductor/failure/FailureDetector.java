@@ -4,7 +4,7 @@ import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.controller.ControllerDriver;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.Replica;
 import io.tidemark.transport.Transport;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package io.tidemark.conductor.failure;
 
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;

@@ -1,6 +1,6 @@
 package io.tidemark.conductor.failure;
 
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.Replica;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;

@@ -1,10 +1,10 @@
 package io.tidemark.conductor.session;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.Endpoint;
 import io.tidemark.log.replica.shared.FileNames;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.metadata.Release;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.Endpoint;
 import io.tidemark.wire.Schema;
 import java.nio.file.Path;
 import java.time.Duration;

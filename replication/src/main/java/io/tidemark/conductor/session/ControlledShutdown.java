@@ -4,7 +4,7 @@ import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.CoordinationCalls;
 import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.StoredPartition;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

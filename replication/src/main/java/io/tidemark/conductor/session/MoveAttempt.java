@@ -12,7 +12,7 @@ import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.MoveRecord;
 import io.tidemark.metadata.StoreKeys;
 import io.tidemark.metadata.StoreMarker;
-import io.tidemark.move.Store;
+import io.tidemark.metadata.move.Store;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

@@ -2,7 +2,7 @@ package io.tidemark.conductor.session;
 
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Version;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.Replica;
 
 /**

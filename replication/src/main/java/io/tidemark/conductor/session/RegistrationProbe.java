@@ -2,7 +2,7 @@ package io.tidemark.conductor.session;
 
 import io.tidemark.conductor.cluster.Handshakes;
 import io.tidemark.conductor.cluster.ProbeHandler;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;

@@ -14,7 +14,7 @@ import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreKeys;
 import io.tidemark.metadata.StoreMarker;
-import io.tidemark.move.Store;
+import io.tidemark.metadata.move.Store;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

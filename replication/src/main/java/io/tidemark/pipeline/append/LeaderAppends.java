@@ -1,6 +1,5 @@
 package io.tidemark.pipeline.append;
 
-import io.tidemark.image.ClusterImage;
 import io.tidemark.log.Compression;
 import io.tidemark.log.CorruptBatchException;
 import io.tidemark.log.DiskFullException;
@@ -10,6 +9,7 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.log.SizeLimitException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TransactionMarker;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.ProducerTable;

@@ -2,9 +2,9 @@ package io.tidemark.pipeline.append;
 
 import io.tidemark.fetch.PartitionMap;
 import io.tidemark.fetch.ServedPartition;
-import io.tidemark.image.ClusterImage;
 import io.tidemark.log.Log;
 import io.tidemark.log.StorageException;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.partition.InvariantException;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;

@@ -1,6 +1,6 @@
 package io.tidemark.pipeline.context;
 
-import io.tidemark.image.StorageReport;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

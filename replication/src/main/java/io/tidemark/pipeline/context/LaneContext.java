@@ -1,7 +1,7 @@
 package io.tidemark.pipeline.context;
 
 import io.tidemark.fetch.ReplicationThrottle;
-import io.tidemark.image.ClusterImage;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.pipeline.connection.ConnectionHandoff;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.TransportFactory;

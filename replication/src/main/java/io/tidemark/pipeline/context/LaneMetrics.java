@@ -1,6 +1,6 @@
 package io.tidemark.pipeline.context;
 
-import io.tidemark.image.ClusterImage;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metrics.internal.Counter;
 import io.tidemark.metrics.internal.LatencyRecorder;
 import io.tidemark.metrics.internal.MetricName;

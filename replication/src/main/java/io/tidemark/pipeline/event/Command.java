@@ -1,8 +1,8 @@
 package io.tidemark.pipeline.event;
 
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

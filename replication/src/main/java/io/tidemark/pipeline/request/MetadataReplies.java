@@ -1,9 +1,9 @@
 package io.tidemark.pipeline.request;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.GrowthScope;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.GrowthScope;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;

@@ -2,8 +2,8 @@ package io.tidemark.pipeline.request;
 
 import io.tidemark.fetch.LoadScheduler;
 import io.tidemark.fetch.PartitionMap;
-import io.tidemark.image.ClusterImage;
 import io.tidemark.log.TransactionMarker;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.TransactionTable;
 import io.tidemark.pipeline.connection.InboundConnection;

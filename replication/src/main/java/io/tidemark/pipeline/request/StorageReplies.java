@@ -1,7 +1,7 @@
 package io.tidemark.pipeline.request;
 
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.StorageReport;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.pipeline.connection.InboundConnection;
 import io.tidemark.pipeline.context.LaneContext;

@@ -1,9 +1,9 @@
 package io.tidemark.pipeline.ring;
 
 import com.lmax.disruptor.InsufficientCapacityException;
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;

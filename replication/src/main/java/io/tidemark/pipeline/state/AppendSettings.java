@@ -1,7 +1,7 @@
 package io.tidemark.pipeline.state;
 
-import io.tidemark.image.TopicConfig;
 import io.tidemark.log.LogConfig;
+import io.tidemark.metadata.image.TopicConfig;
 
 /**
  * Passes a topic's current {@link TopicRules} and the end of a leadership to the lane of one log, ahead of any queued

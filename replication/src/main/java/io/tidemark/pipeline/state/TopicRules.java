@@ -1,9 +1,9 @@
 package io.tidemark.pipeline.state;
 
-import io.tidemark.image.TopicConfig;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.TimestampType;
 import io.tidemark.log.replica.shared.AppendRules;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.wire.BatchSizeLimit;
 
 /**

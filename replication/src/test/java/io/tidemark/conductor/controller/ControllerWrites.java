@@ -2,7 +2,7 @@ package io.tidemark.conductor.controller;
 
 import io.tidemark.conductor.cluster.Records;
 import io.tidemark.coordination.Txn;
-import io.tidemark.image.BrokerRegistration;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.PartitionState;
 import java.util.HashMap;
 import java.util.List;

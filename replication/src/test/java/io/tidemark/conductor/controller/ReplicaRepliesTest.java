@@ -8,7 +8,7 @@ import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.TopicChange;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;

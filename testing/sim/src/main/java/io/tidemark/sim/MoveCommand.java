@@ -1,9 +1,9 @@
 package io.tidemark.sim;
 
-import io.tidemark.move.LiveMove;
-import io.tidemark.move.MoveFailure;
-import io.tidemark.move.MoveSteps;
-import io.tidemark.move.Store;
+import io.tidemark.metadata.move.LiveMove;
+import io.tidemark.metadata.move.MoveFailure;
+import io.tidemark.metadata.move.MoveSteps;
+import io.tidemark.metadata.move.Store;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

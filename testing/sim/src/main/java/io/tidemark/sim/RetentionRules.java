@@ -1,9 +1,9 @@
 package io.tidemark.sim;
 
-import io.tidemark.image.BrokerRegistration;
 import io.tidemark.log.Log;
 import io.tidemark.log.replica.ReplicaRetention.Ages;
 import io.tidemark.log.replica.shared.EpochEnd;
+import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.pipeline.LaneView.ReplicaView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -4,7 +4,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Txn;
-import io.tidemark.move.Store;
+import io.tidemark.metadata.move.Store;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;

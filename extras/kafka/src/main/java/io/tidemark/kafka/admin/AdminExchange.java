@@ -1,14 +1,14 @@
 package io.tidemark.kafka.admin;
 
 import io.tidemark.controller.PartitionChanges;
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.admin.AdminOutcome.Rejection;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ImageWait;
 import io.tidemark.kafka.call.ItemSteps;
 import io.tidemark.kafka.call.KafkaCall;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.text.LogText;

@@ -2,13 +2,13 @@ package io.tidemark.kafka.admin;
 
 import io.tidemark.controller.GroupsTopicPolicy;
 import io.tidemark.controller.TopicAlteration;
-import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicKey;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.admin.AdminOutcome.Rejection;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ImageWait;
 import io.tidemark.kafka.call.KafkaCall;
+import io.tidemark.metadata.image.TopicConfig;
+import io.tidemark.metadata.image.TopicKey;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.text.ConfigKeys;

@@ -1,10 +1,10 @@
 package io.tidemark.kafka.admin;
 
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.VersionedState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.KafkaCall;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;

@@ -1,12 +1,12 @@
 package io.tidemark.kafka.admin;
 
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.admin.AdminOutcome.Rejection;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.ClientSession;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.message.TopicIds;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.wire.AdminCommand;

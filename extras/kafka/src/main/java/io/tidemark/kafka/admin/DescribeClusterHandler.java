@@ -1,10 +1,10 @@
 package io.tidemark.kafka.admin;
 
-import io.tidemark.image.ClusterImage;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.call.KafkaOperations;
+import io.tidemark.metadata.image.ClusterImage;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;

@@ -1,10 +1,10 @@
 package io.tidemark.kafka.admin;
 
-import io.tidemark.image.TopicKey;
 import io.tidemark.kafka.admin.AdminOutcome.Rejection;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.KafkaCall;
+import io.tidemark.metadata.image.TopicKey;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.text.LogText;

@@ -1,9 +1,9 @@
 package io.tidemark.kafka.admin;
 
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.KafkaCall;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;

@@ -2,13 +2,13 @@ package io.tidemark.kafka.admin;
 
 import static io.tidemark.kafka.call.PartitionRequests.UNSET;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ClientSession;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.call.PartitionRequests;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;

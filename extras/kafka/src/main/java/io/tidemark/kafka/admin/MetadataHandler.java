@@ -1,14 +1,14 @@
 package io.tidemark.kafka.admin;
 
 import io.tidemark.controller.DiskNames;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.call.KafkaOperations;
 import io.tidemark.kafka.message.TopicIds;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.security.ResourceType;

@@ -1,9 +1,9 @@
 package io.tidemark.kafka.admin;
 
 import io.tidemark.controller.PartitionChanges;
-import io.tidemark.image.ClusterImage;
 import io.tidemark.kafka.message.KafkaErrors;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.security.Right;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;

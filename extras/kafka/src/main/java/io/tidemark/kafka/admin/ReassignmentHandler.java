@@ -1,11 +1,11 @@
 package io.tidemark.kafka.admin;
 
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ImageWait;
 import io.tidemark.kafka.call.KafkaCall;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
+import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.security.ResourceType;

@@ -2,9 +2,9 @@ package io.tidemark.kafka.admin;
 
 import io.tidemark.controller.AlterTopic;
 import io.tidemark.controller.TopicAlteration;
-import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicKey;
 import io.tidemark.kafka.admin.AdminOutcome.Rejection;
+import io.tidemark.metadata.image.TopicConfig;
+import io.tidemark.metadata.image.TopicKey;
 import io.tidemark.text.LogText;
 import io.tidemark.text.Spelling;
 import io.tidemark.text.Unit;

@@ -2,9 +2,9 @@ package io.tidemark.kafka.broker;
 
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.internal.ProtocolListener;
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.Endpoint;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.Endpoint;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.internal.AccessControl;
 import io.tidemark.transport.ConnectionProblem;

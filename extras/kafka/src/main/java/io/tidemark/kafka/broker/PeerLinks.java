@@ -1,8 +1,8 @@
 package io.tidemark.kafka.broker;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.transport.Connection;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;

@@ -1,11 +1,11 @@
 package io.tidemark.kafka.call;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.broker.NativeLink;
 import io.tidemark.kafka.broker.Timers;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.security.Principal;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;

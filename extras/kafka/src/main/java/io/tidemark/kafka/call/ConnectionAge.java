@@ -1,7 +1,7 @@
 package io.tidemark.kafka.call;
 
-import io.tidemark.image.ClusterImage;
 import io.tidemark.kafka.broker.GroupsPartitions;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.wire.GroupsTopic;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,7 +1,7 @@
 package io.tidemark.kafka.call;
 
-import io.tidemark.image.ClusterImage;
 import io.tidemark.kafka.broker.BrokerView;
+import io.tidemark.metadata.image.ClusterImage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 

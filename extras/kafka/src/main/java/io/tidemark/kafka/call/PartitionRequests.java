@@ -1,9 +1,9 @@
 package io.tidemark.kafka.call;
 
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.message.KafkaErrors;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.transport.Frame;

@@ -1,8 +1,8 @@
 package io.tidemark.kafka.call;
 
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.message.TopicIds;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.message.KafkaErrors;
 import io.tidemark.kafka.message.TopicIds;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.text.LogText;

@@ -1,14 +1,14 @@
 package io.tidemark.kafka.coordinator;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.Endpoint;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.broker.GroupsPartitions;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.ImageWait;
 import io.tidemark.kafka.call.ItemSteps;
 import io.tidemark.kafka.call.KafkaCall;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.Endpoint;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;

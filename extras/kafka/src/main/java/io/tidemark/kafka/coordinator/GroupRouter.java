@@ -1,9 +1,9 @@
 package io.tidemark.kafka.coordinator;
 
-import io.tidemark.image.ClusterImage;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.broker.GroupsPartitions;
 import io.tidemark.kafka.call.KafkaCall;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;

@@ -1,11 +1,11 @@
 package io.tidemark.kafka.coordinator;
 
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ClientSession;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.message.KafkaErrors;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;

@@ -1,6 +1,5 @@
 package io.tidemark.kafka.coordinator;
 
-import io.tidemark.image.ClusterImage;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.ClientSession;
@@ -8,6 +7,7 @@ import io.tidemark.kafka.call.ImageWait;
 import io.tidemark.kafka.call.ItemSteps;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.message.KafkaErrors;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;

@@ -1,7 +1,7 @@
 package io.tidemark.kafka.coordinator;
 
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
+import io.tidemark.metadata.image.TopicState;
 import java.util.List;
 
 /**

@@ -2,9 +2,9 @@ package io.tidemark.kafka.coordinator;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ClientSession;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import java.util.ArrayList;

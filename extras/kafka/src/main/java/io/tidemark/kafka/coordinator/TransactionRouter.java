@@ -1,13 +1,13 @@
 package io.tidemark.kafka.coordinator;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.broker.GroupsPartitions;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.coordinator.LatestConnections.Purpose;
 import io.tidemark.kafka.coordinator.LatestConnections.Verdict;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;

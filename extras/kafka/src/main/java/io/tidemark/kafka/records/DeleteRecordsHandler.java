@@ -1,8 +1,5 @@
 package io.tidemark.kafka.records;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.ClientSession;
@@ -10,6 +7,9 @@ import io.tidemark.kafka.call.GatheredReply;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.call.PartitionRequests;
 import io.tidemark.kafka.call.RequestedTopic;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.Replica;
 import io.tidemark.security.Right;

@@ -2,14 +2,14 @@ package io.tidemark.kafka.records;
 
 import static io.tidemark.kafka.call.PartitionRequests.UNSET;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.GatheredReply;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.call.PartitionRequests;
 import io.tidemark.kafka.call.RequestedTopic;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.Right;
 import io.tidemark.wire.ErrorCode;

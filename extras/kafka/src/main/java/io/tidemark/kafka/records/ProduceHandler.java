@@ -2,8 +2,6 @@ package io.tidemark.kafka.records;
 
 import static io.tidemark.kafka.call.PartitionRequests.UNSET;
 
-import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicState;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.GatheredReply;
@@ -16,6 +14,8 @@ import io.tidemark.kafka.message.KafkaErrors;
 import io.tidemark.log.InvalidBatchException;
 import io.tidemark.log.RecordBatch;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.metadata.image.TopicConfig;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.Right;
 import io.tidemark.transport.Frame;

@@ -1,6 +1,6 @@
 package io.tidemark.tools.admin;
 
-import io.tidemark.image.TopicConfig;
+import io.tidemark.metadata.image.TopicConfig;
 import java.util.List;
 import java.util.Map;
 

@@ -5,7 +5,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.MoveOptions;
 import io.tidemark.client.MoveProgress;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.image.TopicConfig;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.text.LogText;
 import io.tidemark.text.Spelling;
 import io.tidemark.tools.cli.ClientCommand;

@@ -6,7 +6,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicUsage;
 import io.tidemark.client.internal.admin.ClusterHealth;
 import io.tidemark.client.internal.admin.ClusterReport;
-import io.tidemark.image.GrowthScope;
+import io.tidemark.metadata.image.GrowthScope;
 import io.tidemark.tools.cli.JsonText;
 import java.io.IOException;
 import java.io.PrintStream;

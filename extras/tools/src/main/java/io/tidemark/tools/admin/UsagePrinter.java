@@ -5,7 +5,7 @@ import io.tidemark.client.BrokerUsage;
 import io.tidemark.client.PartitionUsage;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicUsage;
-import io.tidemark.image.TopicConfig;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.tools.cli.Cells;
 import io.tidemark.tools.cli.JsonText;
 import io.tidemark.tools.cli.Table;

@@ -6,7 +6,7 @@ import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
 import io.tidemark.coordination.CoordinationSecurity;
-import io.tidemark.image.TopicConfig;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.statemachine.Replicated;
 import io.tidemark.tools.CommandRun;

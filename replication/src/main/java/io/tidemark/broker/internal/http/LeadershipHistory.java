@@ -1,8 +1,8 @@
 package io.tidemark.broker.internal.http;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import java.util.ArrayDeque;

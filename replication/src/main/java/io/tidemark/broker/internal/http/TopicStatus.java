@@ -2,9 +2,9 @@ package io.tidemark.broker.internal.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.broker.internal.ClusterSample;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
+import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.metrics.internal.Traffic;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;

@@ -1,8 +1,8 @@
 package io.tidemark.client.internal.admin;
 
 import io.tidemark.client.NewTopic;
-import io.tidemark.image.TopicConfig;
-import io.tidemark.image.TopicKey;
+import io.tidemark.metadata.image.TopicConfig;
+import io.tidemark.metadata.image.TopicKey;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminSettings;

@@ -4,7 +4,7 @@ import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.image.GrowthScope;
+import io.tidemark.metadata.image.GrowthScope;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;

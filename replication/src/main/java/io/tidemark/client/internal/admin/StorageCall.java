@@ -6,7 +6,7 @@ import io.tidemark.client.internal.agent.BrokerConnections;
 import io.tidemark.client.internal.agent.Call;
 import io.tidemark.client.internal.agent.HostPort;
 import io.tidemark.client.internal.agent.MetadataSnapshot;
-import io.tidemark.image.StorageReport;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;

@@ -3,7 +3,7 @@ package io.tidemark.client.internal.agent;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.image.ClusterImage;
+import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.AdminSettings;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package io.tidemark.client.internal.producer;
 import io.tidemark.client.DeliveryTimeoutException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.image.TopicConfig;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.RecordError;

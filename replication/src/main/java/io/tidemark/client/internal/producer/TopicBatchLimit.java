@@ -2,7 +2,7 @@ package io.tidemark.client.internal.producer;
 
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.BrokerConnection;
-import io.tidemark.image.TopicConfig;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.wire.BatchSizeLimit;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;

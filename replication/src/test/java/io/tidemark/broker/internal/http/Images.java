@@ -1,10 +1,10 @@
 package io.tidemark.broker.internal.http;
 
-import io.tidemark.image.BrokerRegistration;
-import io.tidemark.image.ClusterImage;
-import io.tidemark.image.TopicState;
-import io.tidemark.image.VersionedState;
 import io.tidemark.log.replica.shared.FileNames;
+import io.tidemark.metadata.image.BrokerRegistration;
+import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.TopicState;
+import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;

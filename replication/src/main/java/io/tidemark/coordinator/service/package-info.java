@@ -1,0 +1,14 @@
+/**
+ * Runs the coordinators of consumer groups and of transactions on a lane, as a
+ * {@link io.tidemark.pipeline.context.LaneService}. Internal: not part of the API.
+ *
+ * <p>Start with {@link io.tidemark.coordinator.service.GroupService}. The packages {@code group} and
+ * {@code transaction} decide. This one reads and appends their records, holds their replies until those
+ * records are committed, and sends the transaction markers.
+ */
+@ApiStatus.Internal
+@NullMarked
+package io.tidemark.coordinator.service;
+
+import org.jetbrains.annotations.ApiStatus;
+import org.jspecify.annotations.NullMarked;
