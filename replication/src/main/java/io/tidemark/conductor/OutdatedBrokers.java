@@ -12,8 +12,8 @@ import java.util.TreeMap;
 
 /**
  * Makes a broker harmless that is too old to run beside this one, and has registered after it (R12b). Such a broker
- * counts as down, so it is not elected, gets no replica and is not followed. It can still win the controller's election,
- * so its key is deleted. Owned by the conductor.
+ * counts as down, so it is not elected, gets no replica and is not followed. It can still win the controller's
+ * election, so its key is deleted. Owned by the conductor.
  */
 final class OutdatedBrokers {
     private final ConductorEventLogger log;

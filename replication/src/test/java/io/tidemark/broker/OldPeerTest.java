@@ -78,7 +78,7 @@ class OldPeerTest {
 
     @Test
     void shouldFailAClientOnlyIfAllItsBrokersAreOld() throws IOException {
-        try (ServerSocket old = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"))) {
+        try (ServerSocket old = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
             new Thread(() -> serveAsOldBroker(old)).start();
             String address = "127.0.0.1:" + old.getLocalPort();
 

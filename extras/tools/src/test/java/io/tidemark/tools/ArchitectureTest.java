@@ -44,11 +44,11 @@ final class ArchitectureTest {
                     .or(belongToAnyOf(LockFile.class, LogFile.class, StoreVerdict.class)));
 
     @ArchTest
-    static final ArchRule SYSTEM_USES_ONLY_THE_JDK = classes()
+    static final ArchRule SYSTEM_USES_ONLY_THE_JDK_AND_COMMONS_IO = classes()
             .that()
             .resideInAPackage(SYSTEM)
             .should()
-            .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.jspecify..", SYSTEM)
+            .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.apache.commons.io..", "org.jspecify..", SYSTEM)
                     .or(belongToAnyOf(DurableFiles.class, Processes.class)));
 
     // Tools use the public API and the metadata classes, not broker internals.

@@ -34,6 +34,7 @@ public final class BrokerLife {
     private final FileSystem fileSystem;
     private volatile MetadataCheckpointFile saved;
 
+    @SuppressWarnings("exports") // Only the store calls this.
     public BrokerLife(FileSystem fileSystem, StoreMetadata storeMetadata, Path directory, Runnable requireOpen)
             throws IOException {
         this.fileSystem = fileSystem;

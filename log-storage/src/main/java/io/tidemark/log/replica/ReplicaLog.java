@@ -33,6 +33,7 @@ public final class ReplicaLog {
     private final LogProducers producers;
     private final ReplicaRetention retention;
 
+    @SuppressWarnings("exports") // Only the log calls this.
     public ReplicaLog(OpenLog log) {
         final LogOwners owners = log.owners();
         status = owners.status();

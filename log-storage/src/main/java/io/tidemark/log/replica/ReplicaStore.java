@@ -42,6 +42,7 @@ public final class ReplicaStore {
     private final LogRemoval removal;
     private final Remover remover;
 
+    @SuppressWarnings("exports") // Only the store calls this.
     public ReplicaStore(
             BrokerLife life,
             StoreMetadata storeMetadata,

@@ -10,9 +10,9 @@ import java.util.function.UnaryOperator;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * Remembers the last records of partitions between samples, and limits how often their leaders are asked. A leader reads
- * its log for the answer, so it is asked only where markers could make a group look stuck, and for at most a tenth of
- * the time. Sampler's thread only.
+ * Remembers the last records of partitions between samples, and limits how often their leaders are asked. A leader
+ * reads its log for the answer, so it is asked only where markers could make a group look stuck, and for at most a
+ * tenth of the time. Sampler's thread only.
  */
 final class RecordEnds {
     private static final int SEARCHES_MAX = 256;

@@ -18,11 +18,9 @@ import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.metadata.image.BrokerRegistration;
-import io.tidemark.wire.Schema;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -101,8 +99,6 @@ public final class BrokerSession {
      */
     private static final int LAPSED_ATTEMPTS_PER_TTL = 6;
 
-    private static final long PROBE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
-
     /** A closed client stays closed, but one attempt may meet the client that a live move has just replaced. */
     private static final int CLOSED_ATTEMPTS_MAX = 3;
 
@@ -114,6 +110,7 @@ public final class BrokerSession {
     private final Events events;
 
     private final Backoff backoff;
+    private final PendingProbe probe = new PendingProbe();
     private State state = State.WAITING;
     private long nextAttemptNs;
     private long nowNs;
@@ -139,9 +136,6 @@ public final class BrokerSession {
     /** The first incarnation that this process began. */
     private long firstIncarnation = Long.MAX_VALUE;
 
-    private @Nullable CompletableFuture<Boolean> probe;
-    private long probeDeadlineNs;
-
     public BrokerSession(
             Coordination coordination,
             CoordinationCalls calls,
@@ -165,7 +159,7 @@ public final class BrokerSession {
             open();
             return 1;
         }
-        if (probe != null && probeDeadlineNs - now <= 0) {
+        if (probe.isOverdue(now)) {
             failed(
                     attempt,
                     new RegistrationBlockedException(
@@ -304,7 +298,7 @@ public final class BrokerSession {
     public CompletionStage<Void> close() {
         state = State.CLOSED;
         attempt++;
-        endProbe();
+        probe.end();
         registration = null;
         Session current = session;
         if (current == null) {
@@ -316,16 +310,9 @@ public final class BrokerSession {
         return ended;
     }
 
-    private void endProbe() {
-        if (probe != null) {
-            probe.complete(false);
-            probe = null;
-        }
-    }
-
     private void endAttempt() {
         attempt++;
-        endProbe();
+        probe.end();
         registration = null;
         Session old = session;
         if (old != null) {
@@ -388,10 +375,8 @@ public final class BrokerSession {
         if (found.clusterId().isEmpty() && directory.clusterId().isPresent()) {
             awaitOwnCluster(
                     current,
-                    "data directory belongs to another cluster, or the coordination store has lost its metadata:"
-                            + " dataDirectory=" + profile.dataDirectory() + ", directoryClusterId="
-                            + directory.clusterId().get()
-                            + ", storeClusterId=none; check the coordination URI and its path",
+                    RegistrationProblems.emptyStore(
+                            profile, directory.clusterId().get()),
                     false);
             return;
         }
@@ -434,23 +419,10 @@ public final class BrokerSession {
                 return;
             }
             if (!found.outdatedBrokers().isEmpty()) {
-                awaitUpgrade(current, found.outdatedBrokers());
+                awaitUpgrade(current, RegistrationProblems.outdated(found.outdatedBrokers()));
                 return;
             }
-            long counted = MetadataJson.numberOf(found.incarnation());
-            // A lost registration request has already used an incarnation in the directory.
-            long incarnation = Math.max(counted, directory.incarnation()) + 1;
-
-            prepare(current, counted, () -> {
-                BrokerRegistration old = resumable;
-                // Incarnation 7 resumes only if both counters are still 7 (R10c). An 8 in the store may be another
-                // process's, and an 8 on the disk shows that this one has begun the next incarnation.
-                if (old != null && old.incarnation() == counted && incarnation == counted + 1 && events.mayResume()) {
-                    resume(current, with, old, found);
-                } else {
-                    begin(current, with, clusterId, incarnation, found);
-                }
-            });
+            resumeOrBegin(current, with, clusterId, found);
         } catch (MetadataFormatException broken) {
             if (hasRegistered) {
                 failed(current, broken);
@@ -460,13 +432,28 @@ public final class BrokerSession {
         }
     }
 
+    private void resumeOrBegin(int current, Session with, String clusterId, RegistrationKeys found) {
+        long counted = MetadataJson.numberOf(found.incarnation());
+        // A lost registration request has already used an incarnation in the directory.
+        long incarnation = Math.max(counted, directory.incarnation()) + 1;
+
+        prepare(current, counted, () -> {
+            BrokerRegistration old = resumable;
+            // Incarnation 7 resumes only if both counters are still 7 (R10c). An 8 in the store may be another
+            // process's, and an 8 on the disk shows that this one has begun the next incarnation.
+            if (old != null && old.incarnation() == counted && incarnation == counted + 1 && events.mayResume()) {
+                resume(current, with, old, found);
+            } else {
+                begin(current, with, clusterId, incarnation, found);
+            }
+        });
+    }
+
     /**
      * Waits until no outdated broker is registered (R12b). This follows the removal of the broker's own stale
      * registration, so that the brokers of a killed cluster need not wait for each other's sessions to expire.
      */
-    private void awaitUpgrade(int current, List<Integer> outdated) {
-        String reason = "brokers of a release before 0.9 are registered: brokers=" + outdated + "; "
-                + Schema.UPGRADE_STEP + "; the registration of a killed broker ends with its session";
+    private void awaitUpgrade(int current, String reason) {
         endLapse(reason);
         if (hasRegistered) {
             events.waiting(reason);
@@ -563,9 +550,7 @@ public final class BrokerSession {
 
     /** Never replaces the registration: the other broker may be alive, and unreachable only from here. */
     private void resolveOtherStorage(int current, BrokerRegistration other) {
-        String problem = "broker id is in use by another data directory: brokerId=" + profile.brokerId() + ", host="
-                + other.host() + ", port=" + other.port() + ", storageId=" + other.storageId() + ", ownStorageId="
-                + profile.storageId();
+        String problem = RegistrationProblems.otherDirectory(profile, other);
         probe(current, other, isServing -> {
             endLapse(problem);
             if (isServing) {
@@ -604,13 +589,14 @@ public final class BrokerSession {
     private void probeCopy(int current, BrokerRegistration other, @Nullable Runnable replace) {
         probe(current, other, isServing -> {
             if (isServing && !hasRegistered) {
-                reject(copyProblem(other)
+                reject(RegistrationProblems.copy(profile, other)
                         + "; stop that broker first, or give this one its own id and an empty directory");
             } else if (isServing || replace == null) {
                 // Its address may be unreachable only from here.
                 failed(
                         current,
-                        new RegistrationBlockedException(copyProblem(other) + "; waiting for its session to end"));
+                        new RegistrationBlockedException(
+                                RegistrationProblems.copy(profile, other) + "; waiting for its session to end"));
             } else {
                 replace.run();
             }
@@ -622,19 +608,10 @@ public final class BrokerSession {
         if (current != attempt) {
             return;
         }
-        CompletableFuture<Boolean> started = events.probe(other);
-        probe = started;
-        probeDeadlineNs = nowNs + PROBE_TIMEOUT_NS;
-        then(current, started, isServing -> {
-            probe = null;
+        then(current, probe.begin(events.probe(other), nowNs), isServing -> {
+            probe.end();
             then.accept(isServing);
         });
-    }
-
-    private String copyProblem(BrokerRegistration other) {
-        return "broker id is in use by another copy of this data directory: brokerId=" + profile.brokerId() + ", host="
-                + other.host() + ", port=" + other.port() + ", incarnation=" + other.incarnation()
-                + ", dataDirectory=" + profile.dataDirectory();
     }
 
     private void resume(int current, Session with, BrokerRegistration broker, RegistrationKeys found) {

@@ -25,8 +25,8 @@
  * <li><b>The brokers report (R38).</b> Broker 1 has the checkpoint number 57 on its disk and finds 41 in the store
  * (R17). It fences the store and deletes all registrations, so that broker 2 finds the fence too. Both publish their
  * inventories. They wait 8 s for broker 3, and then broker 1, which has the lowest id, writes the plan.
- * {@link io.tidemark.metadata.rebuild.RepairSteps} has these requests, and {@link io.tidemark.metadata.rebuild.RebuildPlanner} makes the
- * plan.
+ * {@link io.tidemark.metadata.rebuild.RepairSteps} has these requests, and
+ * {@link io.tidemark.metadata.rebuild.RebuildPlanner} makes the plan.
  * <li><b>The planner chooses a log (R39).</b> For orders-0, {@code LogChoice} finds that broker 2's log is a prefix of
  * broker 1's. The partition continues with broker 1's log, and only that broker enters the ISR. The leader epoch
  * becomes 100,006, which is above any that broker 3 may have seen.

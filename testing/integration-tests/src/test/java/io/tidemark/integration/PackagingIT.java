@@ -243,8 +243,8 @@ final class PackagingIT {
     /** The backup uses packages that the log and the client export only to it. */
     @Test
     void shouldBackUpAndRestoreOnTheModulePath() throws Exception {
-        String modules =
-                "(tidemark-(backup|replication|log|coordination-api)|agrona|commons-io|disruptor|jackson-core|slf4j-api).*";
+        String modules = "(tidemark-(backup|replication|log|coordination-api)"
+                + "|agrona|commons-io|disruptor|jackson-core|slf4j-api).*";
         Path program = Files.writeString(directory.resolve("Restored.java"), """
                 import io.tidemark.backup.*;
                 import io.tidemark.broker.*;
