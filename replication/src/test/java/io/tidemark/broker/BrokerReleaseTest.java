@@ -67,8 +67,9 @@ class BrokerReleaseTest {
     }
 
     private static void register(Cluster cluster, int id, ServerSocket address, String moreFields) {
-        cluster.write(MetadataKeys.brokerId(id), """
+        String json = """
                 {"broker":%d,"incarnation":1,"intactSince":1,"storedSince":1,"host":"127.0.0.1","port":%d,\
-                "rack":"","storageId":"s","status":"RUNNING","schemaVersion":7%s}""".formatted(id, address.getLocalPort(), moreFields));
+                "rack":"","storageId":"s","status":"RUNNING","schemaVersion":7%s}""";
+        cluster.write(MetadataKeys.brokerId(id), json.formatted(id, address.getLocalPort(), moreFields));
     }
 }

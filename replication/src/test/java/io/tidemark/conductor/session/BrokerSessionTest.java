@@ -5,35 +5,22 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.conductor.ConductorQueue;
-import io.tidemark.conductor.cluster.BrokersWatch;
 import io.tidemark.conductor.cluster.CoordinationCalls;
-import io.tidemark.conductor.cluster.KnownBroker;
 import io.tidemark.conductor.cluster.Records;
 import io.tidemark.conductor.controller.VirtualCluster;
 import io.tidemark.coordination.ConnectionLostException;
-import io.tidemark.coordination.Coordination;
-import io.tidemark.coordination.Entry;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.replica.MetadataCheckpoint;
 import io.tidemark.log.replica.shared.FileNames;
-import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.wire.Schema;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,7 +39,7 @@ class BrokerSessionTest {
     // An empty store: the first broker names the cluster and takes incarnation 1.
     @Test
     void shouldCreateTheClusterAndRegisterWhenTheStoreIsEmpty() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
 
         cluster.await("registered", () -> subject.registered.size() == 1);
 
@@ -73,11 +60,11 @@ class BrokerSessionTest {
     // CO-01: the broker's own previous session has not ended at the store when the process comes back.
     @Test
     void shouldReplaceItsOwnStaleRegistrationWhenTheProcessRestarts() {
-        Subject before = new Subject(1, "storage-1");
+        Subject before = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> before.registered.size() == 1);
         cluster.faults().partition(before.client);
 
-        Subject after = new Subject(1, "storage-1");
+        Subject after = new Subject(cluster, 1, "storage-1");
         after.directory.incarnation = 1;
         after.isOtherServing = null;
         cluster.await("registered again", () -> after.registered.size() == 1);
@@ -95,13 +82,13 @@ class BrokerSessionTest {
     void shouldWaitUntilNoOutdatedBrokerIsRegistered() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         List.of(1, 2, 3).forEach(this::registerOutdated);
-        Subject first = new Subject(1, "storage-1");
+        Subject first = new Subject(cluster, 1, "storage-1");
         first.directory.incarnation = 1;
         cluster.advance(Duration.ofSeconds(30));
         assertTrue(cluster.entry(MetadataKeys.brokerId(1)).isEmpty());
         assertWaitsFor("[2, 3]", first);
 
-        Subject second = new Subject(2, "storage-2");
+        Subject second = new Subject(cluster, 2, "storage-2");
         second.directory.incarnation = 1;
         cluster.advance(Duration.ofSeconds(30));
         assertWaitsFor("[3]", first);
@@ -115,7 +102,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldReportAnOutdatedBrokerThatKeepsARunningOneFromRegisteringAgain() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
         registerOutdated(2);
 
@@ -176,7 +163,7 @@ class BrokerSessionTest {
     @Test
     void shouldRecordALossWhenAnotherCopyRegistersTheSameIncarnationFirst() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         subject.isOtherServing = true;
         BrokerRegistration winner = new BrokerRegistration(
                 1,
@@ -208,9 +195,9 @@ class BrokerSessionTest {
 
     /** Registers broker 1 under incarnation 1, and starts another on a copy of its directory. */
     private Subject copyOfRegistered(long incarnationInCopy) {
-        Subject original = new Subject(1, "storage-1");
+        Subject original = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> original.registered.size() == 1);
-        Subject copy = new Subject(1, "storage-1");
+        Subject copy = new Subject(cluster, 1, "storage-1");
         copy.directory.incarnation = incarnationInCopy;
         copy.directory.mayBeCopy = true;
         return copy;
@@ -219,10 +206,10 @@ class BrokerSessionTest {
     // CO-01: two brokers with one id must not keep replacing each other.
     @Test
     void shouldFailToStartWhenTheIdIsInUseByAnotherDirectory() {
-        Subject other = new Subject(1, "storage-other");
+        Subject other = new Subject(cluster, 1, "storage-other");
         cluster.await("registered", () -> other.registered.size() == 1);
 
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         subject.isOtherServing = true;
         cluster.await("rejected", () -> subject.rejected != null);
 
@@ -242,9 +229,9 @@ class BrokerSessionTest {
     @NullSource
     @ValueSource(booleans = false)
     void shouldWaitForTheRegistrationOfADeadPredecessorToEnd(Boolean probed) {
-        Subject before = new Subject(1, "storage-wiped");
+        Subject before = new Subject(cluster, 1, "storage-wiped");
         cluster.await("registered", () -> before.registered.size() == 1);
-        Subject after = new Subject(1, "storage-1");
+        Subject after = new Subject(cluster, 1, "storage-1");
         after.isOtherServing = probed;
 
         cluster.advance(Duration.ofSeconds(30));
@@ -263,10 +250,10 @@ class BrokerSessionTest {
 
     @Test
     void shouldStopServingWhileAnotherDirectoryHoldsItsId() {
-        Subject subject = new Subject(1, "storage-1", true);
+        Subject subject = new Subject(cluster, 1, "storage-1", true);
         cluster.await("registered", () -> subject.registered.size() == 1);
         cluster.faults().disconnect(subject.client);
-        Subject other = new Subject(1, "storage-other");
+        Subject other = new Subject(cluster, 1, "storage-other");
         cluster.await("replaced", () -> other.registered.size() == 1);
 
         cluster.faults().heal(subject.client);
@@ -280,7 +267,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldReportALossBeforeItClosesTheSession() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         subject.session.lose("the disk rejects writes");
@@ -291,7 +278,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldRegisterAgainAfterADiskErrorHasPassed() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
         subject.directory.failure = new StorageException("Input/output error");
         subject.session.lose("a log has failed");
@@ -305,7 +292,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldRegisterAgainAfterAMalformedValueWasRepaired() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
         cluster.put(MetadataKeys.CONTROLLER_EPOCH, "seven");
         subject.session.lose("a log has failed");
@@ -320,7 +307,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldNotTakeAMalformedCheckpointForARollback() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
         cluster.put(MetadataKeys.brokerCheckpoint(1), "seven");
         RollbackDetector detector = new RollbackDetector(
@@ -344,7 +331,7 @@ class BrokerSessionTest {
     @Test
     void shouldFindItselfRegisteredWhenTheReplyToTheRegistrationIsLost() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.faults().dropNextReply(subject.client);
 
         cluster.await("registered", () -> subject.registered.size() == 1);
@@ -362,7 +349,7 @@ class BrokerSessionTest {
     @Test
     void shouldRegisterUnderAHigherIncarnationWhenTheRequestIsLost() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.faults().dropNextRequest(subject.client);
 
         cluster.await("registered", () -> subject.registered.size() == 1);
@@ -372,7 +359,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldTakeANewIncarnationWhenTheSessionExpires() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         cluster.faults().expireSession(subject.registered.get(0).session());
@@ -391,7 +378,7 @@ class BrokerSessionTest {
     // In a silent network partition, the broker's own clock ends the lease.
     @Test
     void shouldLoseAndRegainTheRegistrationWhenTheNetworkIsSilentForLongerThanTheSession() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         cluster.faults().partition(subject.client);
@@ -407,7 +394,7 @@ class BrokerSessionTest {
     // An operator deletes the registration by hand.
     @Test
     void shouldRegisterAgainWhenItsKeyIsDeleted() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         cluster.delete(MetadataKeys.brokerId(1));
@@ -422,7 +409,7 @@ class BrokerSessionTest {
     // A snapshot of the watch that is older than the registration proves nothing.
     @Test
     void shouldKeepTheRegistrationWhenAnOldViewDoesNotShowIt() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         subject.session.ownKeySeen(
@@ -435,7 +422,7 @@ class BrokerSessionTest {
     @Test
     void shouldNotRegisterIfARepairHasEndedSinceItsRead() {
         cluster.put(MetadataKeys.brokerCheckpoint(1), "5");
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         subject.directory.saveMetadataCheckpoint(new MetadataCheckpoint(1, 5));
         subject.directory.beforeBegin = () -> cluster.put(MetadataKeys.brokerCheckpoint(1), "0");
 
@@ -446,7 +433,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldFindThatItsRegistrationWasDeletedBeforeTheReplyCame() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         subject.directory.beforeBegin = () -> cluster.faults().holdDeliveries(subject.client);
         subject.onRegistered = () -> cluster.delete(MetadataKeys.brokerId(1));
 
@@ -458,7 +445,7 @@ class BrokerSessionTest {
     @Test
     void shouldFailToStartWhenTheDirectoryBelongsToAnotherCluster() {
         cluster.put(MetadataKeys.CLUSTER_ID, "cluster-b");
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         subject.directory.cluster = Optional.of("cluster-a");
 
         cluster.await("rejected", () -> subject.rejected != null);
@@ -480,7 +467,7 @@ class BrokerSessionTest {
     })
     void shouldWaitForItsOwnClusterOnceItHasRun(String stored, String reason) {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         cluster.put(MetadataKeys.CLUSTER_ID, stored);
@@ -493,10 +480,10 @@ class BrokerSessionTest {
 
     @Test
     void shouldWaitForABrokerThatHasTakenItsIdDuringAnOutage() {
-        Subject subject = new Subject(1, "storage-1", true);
+        Subject subject = new Subject(cluster, 1, "storage-1", true);
         cluster.await("registered", () -> subject.registered.size() == 1);
         cluster.faults().disconnect(subject.client);
-        Subject blank = new Subject(1, "storage-2");
+        Subject blank = new Subject(cluster, 1, "storage-2");
         cluster.await("the other", () -> blank.registered.size() == 1);
 
         subject.isOtherServing = true;
@@ -513,7 +500,7 @@ class BrokerSessionTest {
     void shouldBeginARepairWhenTheStoreHasALowerControllerEpochThanTheDirectory() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         cluster.put(MetadataKeys.CONTROLLER_EPOCH, "4");
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         subject.directory.epoch = 9;
 
         cluster.await("a repair", () -> subject.rollback != null);
@@ -529,7 +516,7 @@ class BrokerSessionTest {
     void shouldTryAgainWhenAFreezeBeginsBetweenTheReadsOfTheClusterIdAndTheEpoch() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         cluster.put(MetadataKeys.CONTROLLER_EPOCH, "fenced by 'tidemark metadata' (see /cluster/id):4");
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("a failed attempt", () -> !subject.failures.isEmpty());
 
         cluster.put(MetadataKeys.CONTROLLER_EPOCH, "4");
@@ -540,7 +527,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldFailToStartWhenTheDirectoryCannotPersistTheNewIncarnation() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         subject.directory.failure = new StorageException("disk is full: file=x");
 
         cluster.await("rejected", () -> subject.rejected != null);
@@ -552,7 +539,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldNotCreateAClusterForABoundDirectory() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         subject.directory.cluster = Optional.of("c1");
 
         cluster.await("rejected", () -> subject.rejected != null);
@@ -565,7 +552,7 @@ class BrokerSessionTest {
     void shouldRepairABackupFromBeforeTheFirstCheckpoint() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
         cluster.put(MetadataKeys.brokerIncarnation(1), "3");
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         subject.directory.checkpoint = new MetadataCheckpoint(4, 1);
 
         cluster.await("a repair", () -> subject.rollback != null);
@@ -575,9 +562,9 @@ class BrokerSessionTest {
 
     @Test
     void shouldNotBeginARepairFromACopyWhileTheOriginalServes() {
-        Subject original = new Subject(1, "storage-1");
+        Subject original = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> !original.registered.isEmpty());
-        Subject copy = new Subject(1, "storage-1");
+        Subject copy = new Subject(cluster, 1, "storage-1");
         copy.directory.checkpoint = new MetadataCheckpoint(4, 9);
         copy.isOtherServing = true;
 
@@ -589,7 +576,7 @@ class BrokerSessionTest {
     // CO-07: the coordination service is down when the broker starts.
     @Test
     void shouldRetryWhenCoordinationCannotBeReached() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.faults().disconnect(subject.client);
         cluster.advance(Duration.ofSeconds(20));
 
@@ -605,7 +592,7 @@ class BrokerSessionTest {
     // registers.
     @Test
     void shouldKeepTheIncarnationUntilTheNextOneBegins() {
-        Subject subject = new Subject(1, "storage-1", true);
+        Subject subject = new Subject(cluster, 1, "storage-1", true);
         cluster.await("registered", () -> subject.registered.size() == 1);
         cluster.faults().disconnect(subject.client);
         cluster.await("lapsed", () -> subject.lapsed.size() == 1);
@@ -625,7 +612,7 @@ class BrokerSessionTest {
     @ParameterizedTest
     @CsvSource({"false, 1", "true, 2"})
     void shouldEndTheControllersTermAndResumeUnlessReplaced(boolean isReplaced, long incarnation) {
-        Subject subject = new Subject(1, "storage-1", true);
+        Subject subject = new Subject(cluster, 1, "storage-1", true);
         subject.mayResume = true;
         cluster.await("registered", () -> subject.registered.size() == 1);
         cluster.faults().disconnect(subject.client);
@@ -650,7 +637,7 @@ class BrokerSessionTest {
     // A deleted registration ends the incarnation under every policy, because the service is reachable.
     @Test
     void shouldEndAnIncarnationThatWasDeleted() {
-        Subject subject = new Subject(1, "storage-1", true);
+        Subject subject = new Subject(cluster, 1, "storage-1", true);
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         cluster.delete(MetadataKeys.brokerId(1));
@@ -661,7 +648,7 @@ class BrokerSessionTest {
 
     @Test
     void shouldRemoveTheRegistrationWhenClosed() {
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         cluster.await("registered", () -> subject.registered.size() == 1);
 
         subject.session.close().toCompletableFuture().join();
@@ -676,7 +663,7 @@ class BrokerSessionTest {
     @Test
     void shouldTakeTheNextNumberWhenTheCounterMovedMeanwhile() {
         cluster.put(MetadataKeys.CLUSTER_ID, "c1");
-        Subject subject = new Subject(1, "storage-1");
+        Subject subject = new Subject(cluster, 1, "storage-1");
         subject.directory.beforeBegin = () -> cluster.put(MetadataKeys.brokerIncarnation(1), "41");
 
         cluster.await("registered", () -> subject.registered.size() == 1);
@@ -689,149 +676,5 @@ class BrokerSessionTest {
         return MetadataJson.decodeBroker(
                 "/brokers/ids/" + broker,
                 cluster.entry(MetadataKeys.brokerId(broker)).orElseThrow().value());
-    }
-
-    /** A broker session and its recorded events. */
-    private final class Subject implements BrokerSession.Events {
-        private final List<Registration> registered = new ArrayList<>();
-        private final List<String> lost = new ArrayList<>();
-        private final List<Throwable> failures = new ArrayList<>();
-        private final FakeDirectory directory = new FakeDirectory();
-        private final Coordination client;
-        private final BrokerSession session;
-        private boolean wasRegisteredWhenLost;
-        private @Nullable String rejected;
-        private @Nullable String rollback;
-        private String waiting = "";
-        private boolean mayResume;
-        private final CompletableFuture<Boolean> refreshed = new CompletableFuture<>();
-        private Runnable onRegistered = () -> {};
-        /** The result of a probe; null if there is no reply. */
-        private @Nullable Boolean isOtherServing = false;
-
-        private final List<String> lapsed = new ArrayList<>();
-        /** The number of ended incarnations at each registration. */
-        private final List<Integer> lostBefore = new ArrayList<>();
-
-        private Subject(int broker, String storageId) {
-            this(broker, storageId, false);
-        }
-
-        private Subject(int broker, String storageId, boolean outlivesSessions) {
-            client = cluster.client("broker-" + broker);
-            ConductorQueue queue = cluster.queue("conductor-" + broker);
-            session = new BrokerSession(
-                    client,
-                    new CoordinationCalls(queue),
-                    directory,
-                    new BrokerProfile(
-                            broker,
-                            "10.0.0." + broker,
-                            7000 + broker,
-                            1,
-                            "",
-                            storageId,
-                            Path.of("data"),
-                            VirtualCluster.TTL,
-                            outlivesSessions,
-                            null,
-                            0,
-                            FileNames.CASE_SENSITIVE,
-                            RetentionRules.KEEP_ALL),
-                    cluster.random(),
-                    this);
-            BrokersWatch.open(client, broker, queue, new BrokersWatch.Events() {
-                @Override
-                public void brokers(Map<Integer, KnownBroker> brokers) {
-                    session.brokersChanged();
-                }
-
-                @Override
-                public void ownKey(Optional<Entry> entry, long revision) {
-                    session.ownKeySeen(entry, revision);
-                }
-
-                @Override
-                public void malformedValue(MetadataFormatException broken) {
-                    throw broken;
-                }
-
-                @Override
-                public void attemptFailed(Throwable cause) {
-                    // The watch recovers by itself.
-                }
-            });
-            cluster.onTick(session::tick);
-        }
-
-        @Override
-        public void registered(Registration registration) {
-            registered.add(registration);
-            lostBefore.add(lost.size());
-            onRegistered.run();
-        }
-
-        @Override
-        public void lapsed(String reason) {
-            lapsed.add(reason);
-        }
-
-        @Override
-        public void lost(String reason) {
-            lost.add(reason);
-            wasRegisteredWhenLost = session.registration() != null;
-        }
-
-        @Override
-        public CompletableFuture<Boolean> probe(BrokerRegistration other) {
-            return isOtherServing == null
-                    ? new CompletableFuture<>()
-                    : CompletableFuture.completedFuture(isOtherServing);
-        }
-
-        @Override
-        public void repairNeeded(String clusterId, Optional<String> evidence) {
-            rollback = evidence.orElseThrow();
-        }
-
-        @Override
-        public boolean mayResume() {
-            return mayResume && lost.isEmpty();
-        }
-
-        @Override
-        public CompletionStage<?> refreshRoles() {
-            return refreshed;
-        }
-
-        @Override
-        public void waiting(String reason) {
-            waiting = reason;
-        }
-
-        @Override
-        public String lostStoreAdvice(String clusterId, boolean isTaken, boolean isStarting) {
-            return "isTaken=" + isTaken;
-        }
-
-        @Override
-        public CompletionStage<Optional<String>> findLostState() {
-            return CompletableFuture.completedStage(Optional.empty());
-        }
-
-        @Override
-        public CompletionStage<?> prepare(Set<String> divergedLogs) {
-            return CompletableFuture.completedStage(null);
-        }
-
-        @Override
-        public void rejected(String reason) {
-            rejected = reason;
-        }
-
-        @Override
-        public void attemptFailed(Throwable cause) {
-            failures.add(cause);
-        }
     }
 }
