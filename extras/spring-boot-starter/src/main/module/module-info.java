@@ -7,8 +7,8 @@ open module io.tidemark.spring {
     requires spring.boot;
     requires spring.context;
     requires spring.core;
+    requires com.fasterxml.jackson.core;
     requires org.slf4j;
-    requires static com.fasterxml.jackson.core;
     requires static com.fasterxml.jackson.databind;
     requires static io.tidemark.backup;
     requires static io.tidemark.jdbc;

@@ -1,10 +1,14 @@
 package io.tidemark.spring;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
 import io.tidemark.statemachine.StateMachine;
 import java.io.IOException;
 import java.lang.reflect.Type;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,6 +24,8 @@ import org.springframework.util.ClassUtils;
 
 /** Finds the codecs of state machines and topics: a bean of the application, or else JSON from its Jackson. */
 final class Codecs {
+    private static final JsonFactory TOKENS = new JsonFactory();
+
     /** Bounds the cache of an application that sends to ever new topics. */
     static final int TOPICS_MAX = 10_000;
 
@@ -31,8 +37,7 @@ final class Codecs {
 
     /** Makes codecs with the application's mapper. */
     private interface Json {
-        /** A single value counts as a list of one only if nothing follows it, so that "42 pears" is not "42". */
-        ValueCodec<?> codec(Argument argument, boolean acceptsSingleValue);
+        ValueCodec<?> codec(Argument argument, boolean rejectsTrailingText);
     }
 
     private final Map<String, Optional<ValueCodec<?>>> topicCodecs = new ConcurrentHashMap<>();
@@ -98,7 +103,7 @@ final class Codecs {
                         "the state machine",
                         type,
                         new Argument(machineClass, StateMachine.class, index),
-                        /* acceptsSingleValue= */ false);
+                        /* rejectsTrailingText= */ false);
     }
 
     /** Returns the codec of the {@link Topic} bean with this name, or null. */
@@ -127,21 +132,36 @@ final class Codecs {
         } else if (type.resolve() == byte[].class) {
             return ValueCodec.bytes();
         }
-        return json("the topic", type, valuesOf(type), /* acceptsSingleValue= */ false);
+        return json("the topic", type, valuesOf(type), /* rejectsTrailingText= */ false);
     }
 
-    /** Like {@link #ofValues}, for a listener method. Its list in JSON may also be one value instead of an array. */
+    /**
+     * Like {@link #ofValues}, for a listener method. Its list in JSON may also be one object instead of an array.
+     * Jackson's {@code ACCEPT_SINGLE_VALUE_AS_ARRAY} would apply to the elements' fields too, and read
+     * {@code "tags":""} as one empty tag where the application's mapper rejects it.
+     */
     ValueCodec<?> ofParameter(ResolvableType type) {
+        @SuppressWarnings("unchecked") // A listener only decodes.
+        ValueCodec<Object> list = (ValueCodec<Object>) ofValues(type);
         if (type.resolve() != List.class || inheritedBean(type) != null) {
-            return ofValues(type);
+            return list;
         }
-        ValueCodec<Object> codec = json("the topic", type, valuesOf(type), /* acceptsSingleValue= */ true);
-        return ValueCodec.of(codec::encode, bytes -> {
-            try {
-                return codec.decode(bytes);
+        ResolvableType elementType = type.getGeneric(0);
+        // Of two objects in one record, the second would otherwise be dropped.
+        ValueCodec<Object> element =
+                json("the topic", elementType, valuesOf(elementType), /* rejectsTrailingText= */ true);
+        return ValueCodec.of(list::encode, bytes -> {
+            JsonToken first = null;
+            try (JsonParser parser = TOKENS.createParser(bytes)) {
+                first = parser.nextToken();
+                return first == JsonToken.START_OBJECT
+                        ? new ArrayList<>(List.of(element.decode(bytes)))
+                        : list.decode(bytes);
             } catch (IOException | RuntimeException e) {
-                throw new IOException(
-                        "the value is not a JSON array of the listener's type; for a list of records, set batch", e);
+                if (first != null && first.isStructStart()) {
+                    throw e;
+                }
+                throw new IOException("the value is not a JSON array; for a list of records, set batch", e);
             }
         });
     }
@@ -175,13 +195,13 @@ final class Codecs {
     }
 
     @SuppressWarnings("unchecked") // The argument is that type.
-    private <T> ValueCodec<T> json(String user, ResolvableType type, Argument argument, boolean acceptsSingleValue) {
+    private <T> ValueCodec<T> json(String user, ResolvableType type, Argument argument, boolean rejectsTrailingText) {
         Json found = findJson();
         if (found == null) {
             throw new InvalidPropertiesException(user + " has no codec: type=" + type
                     + "; add Jackson, as with spring-boot-starter-json, or define a ValueCodec bean for the type");
         }
-        return (ValueCodec<T>) found.codec(argument, acceptsSingleValue);
+        return (ValueCodec<T>) found.codec(argument, rejectsTrailingText);
     }
 
     private @Nullable Json findJson() {
@@ -212,14 +232,12 @@ final class Codecs {
 
         static Json of(BeanFactory beans) {
             var mapper = orElse(bean(beans), com.fasterxml.jackson.databind.ObjectMapper::new);
-            return (argument, acceptsSingleValue) -> {
+            return (argument, rejectsTrailingText) -> {
                 var resolved = mapper.getTypeFactory()
                         .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
                 var reader = mapper.readerFor(resolved);
-                if (acceptsSingleValue) {
-                    reader = reader.withFeatures(
-                            com.fasterxml.jackson.databind.DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY,
-                            com.fasterxml.jackson.databind.DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+                if (rejectsTrailingText) {
+                    reader = reader.with(com.fasterxml.jackson.databind.DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
                 }
                 return ValueCodec.<Object>of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
             };
@@ -237,14 +255,12 @@ final class Codecs {
 
         static Json of(BeanFactory beans) {
             var mapper = orElse(bean(beans), tools.jackson.databind.ObjectMapper::new);
-            return (argument, acceptsSingleValue) -> {
+            return (argument, rejectsTrailingText) -> {
                 var resolved = mapper.getTypeFactory()
                         .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
                 var reader = mapper.readerFor(resolved);
-                if (acceptsSingleValue) {
-                    reader = reader.withFeatures(
-                            tools.jackson.databind.DeserializationFeature.ACCEPT_SINGLE_VALUE_AS_ARRAY,
-                            tools.jackson.databind.DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+                if (rejectsTrailingText) {
+                    reader = reader.with(tools.jackson.databind.DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
                 }
                 return ValueCodec.<Object>of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
             };

@@ -2,6 +2,7 @@ package io.tidemark.spring;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -37,6 +38,18 @@ final class CodecsTest {
         for (String value : List.of("pears", "42 pears")) {
             IOException failure = assertThrows(IOException.class, () -> codec.decode(value.getBytes(UTF_8)));
             assertTrue(failure.getMessage().endsWith("set batch"), failure::getMessage);
+        }
+    }
+
+    record Basket(List<String> tags) {}
+
+    @ParameterizedTest
+    @MethodSource("mappers")
+    void shouldStayAsStrictAsTheMapperAndDropNoObject(Object mapper) {
+        ValueCodec<?> codec = listOf(Basket.class, mapper);
+        for (String value : List.of("{\"tags\":\"ripe\"}", "[{\"tags\":\"ripe\"}]", "{}\n{}")) {
+            Exception failure = assertThrows(Exception.class, () -> codec.decode(value.getBytes(UTF_8)));
+            assertFalse(failure.getMessage().contains("set batch"), failure::getMessage);
         }
     }
 
