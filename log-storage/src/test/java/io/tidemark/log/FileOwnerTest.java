@@ -93,6 +93,14 @@ class FileOwnerTest {
     }
 
     @Test
+    void shouldKeepTheOwnerOfTheSegmentsInADirectoryWithTheStickyBit() throws Exception {
+        giveToService("data");
+        Shell.run(root, "chmod 1777 data");
+        append();
+        assertOwnedByService(data.resolve("log-0"));
+    }
+
+    @Test
     void shouldKeepTheOwnerOfALogAndOfItsBackup() throws Exception {
         final Path backup = root.resolve("backup");
         Log.backup(data, backup);

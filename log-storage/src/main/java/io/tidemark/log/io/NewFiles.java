@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * in its own directory makes no further system call. Thread-safe.
  */
 final class NewFiles {
-    /** The files of a locked directory whose access is copied, in the order of preference. */
-    private static final List<String> MODELS = List.of("meta.properties", "tidemark.properties", ".lock");
+    /** The files of a directory whose access is copied, in the order of preference. */
+    private static final List<String> MODELS =
+            List.of("meta.properties", "partition.metadata", "tidemark.properties", ".lock");
 
     private static final int READ = 0b100_100_100;
     private static final int WRITE = 0b010_010_010;
@@ -39,6 +40,10 @@ final class NewFiles {
     private record Access(int uid, int gid, int mode) {
         static Access of(Path path) throws IOException {
             return new Access(get(path, "unix:uid"), get(path, "unix:gid"), get(path, "unix:mode"));
+        }
+
+        boolean isSticky() {
+            return (mode & STICKY) != 0;
         }
 
         private static int get(Path path, String attribute) throws IOException {
@@ -55,6 +60,9 @@ final class NewFiles {
 
     /** The access of new files below each data directory, backup or archive that was locked. Empty for a service. */
     private final Map<Path, Access> models = new ConcurrentHashMap<>();
+
+    /** The locked directories with the sticky bit, such as the root of a tmpfs. Each log in one has its own model. */
+    private final Set<Path> sticky = ConcurrentHashMap.newKeySet();
 
     /** Opens a file for writing, with options that may create it. */
     FileChannel open(Path file, Set<StandardOpenOption> options) throws IOException {
@@ -82,6 +90,9 @@ final class NewFiles {
             return;
         }
         final Path directory = file.toAbsolutePath().resolveSibling(".");
+        if (Access.of(directory).isSticky()) {
+            sticky.add(directory.normalize());
+        }
         final Access model = modelIn(directory);
         if (model == null) {
             models.remove(directory.normalize());
@@ -116,7 +127,7 @@ final class NewFiles {
     /** Returns null if this process creates files in the directory as they are. */
     private @Nullable Access modelIn(Path directory) throws IOException {
         final Access own = Access.of(directory);
-        if ((own.mode & STICKY) != 0) {
+        if (own.isSticky()) {
             // Anybody can put a model into /tmp.
             return null;
         }
@@ -133,13 +144,15 @@ final class NewFiles {
         return isTool && isRoot && (own.uid != 0 || isForGroup) ? new Access(own.uid, own.gid, mode) : null;
     }
 
-    private @Nullable Access modelFor(Path path) {
+    private @Nullable Access modelFor(Path path) throws IOException {
+        final Path directory = path.toAbsolutePath().resolveSibling(".").normalize();
         for (final Map.Entry<Path, Access> locked : models.entrySet()) {
-            if (path.toAbsolutePath().resolveSibling(".").normalize().startsWith(locked.getKey())) {
+            if (directory.startsWith(locked.getKey())) {
                 return locked.getValue();
             }
         }
-        return null;
+        final Path above = directory.getParent();
+        return above != null && sticky.contains(above) && Files.exists(directory) ? modelIn(directory) : null;
     }
 
     /** Sets the owner last, so that a user who may not change it still gives the owner access through the group. */
