@@ -11,6 +11,7 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.OutdatedRegistrations;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +99,8 @@ final class BrokerWaits {
 
     private boolean isKnown(Entry registration) {
         return MetadataKeys.brokerOf(registration.key())
+                // The view never shows an outdated broker (R12b).
+                .filter(id -> !OutdatedRegistrations.isOutdated(registration))
                 .map(id -> {
                     KnownBroker known = view.broker(id);
                     return known != null

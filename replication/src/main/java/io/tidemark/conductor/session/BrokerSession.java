@@ -16,6 +16,7 @@ import io.tidemark.log.StorageException;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.OutdatedRegistrations;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.metadata.image.BrokerRegistration;
 import java.nio.charset.StandardCharsets;
@@ -410,19 +411,16 @@ public final class BrokerSession {
         try {
             Optional<String> evidence =
                     Optional.ofNullable(found.rollback(profile)).or(found::lostState);
-            if (evidence.isPresent() || MetadataJson.isAbsenceMark(found.checkpoint())) {
-                beginRepair(current, clusterId, evidence, found.broker());
-                return;
-            }
-            if (found.broker().isPresent()) {
+            boolean needsRepair = evidence.isPresent() || MetadataJson.isAbsenceMark(found.checkpoint());
+            if (!needsRepair && found.broker().isPresent()) {
                 resolveExisting(current, with, clusterId, found);
-                return;
+            } else if (found.outdatedBrokers().stream().anyMatch(id -> id != profile.brokerId())) {
+                awaitUpgrade(current, OutdatedRegistrations.problem(found.outdatedBrokers()));
+            } else if (needsRepair) {
+                beginRepair(current, clusterId, evidence, found.broker());
+            } else {
+                resumeOrBegin(current, with, clusterId, found);
             }
-            if (!found.outdatedBrokers().isEmpty()) {
-                awaitUpgrade(current, RegistrationProblems.outdated(found.outdatedBrokers()));
-                return;
-            }
-            resumeOrBegin(current, with, clusterId, found);
         } catch (MetadataFormatException broken) {
             if (hasRegistered) {
                 failed(current, broken);
@@ -451,7 +449,8 @@ public final class BrokerSession {
 
     /**
      * Waits until no outdated broker is registered (R12b). This follows the removal of the broker's own stale
-     * registration, so that the brokers of a killed cluster need not wait for each other's sessions to expire.
+     * registration, so that the brokers of a killed cluster need not wait for each other's sessions to expire. It
+     * precedes a repair, which would end the outdated registrations and let this broker register before them.
      */
     private void awaitUpgrade(int current, String reason) {
         endLapse(reason);

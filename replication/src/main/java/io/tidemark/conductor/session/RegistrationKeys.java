@@ -3,14 +3,13 @@ package io.tidemark.conductor.session;
 import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
-import io.tidemark.coordination.Listing;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Session;
 import io.tidemark.coordination.Txn;
 import io.tidemark.log.replica.MetadataCheckpoint;
-import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.OutdatedRegistrations;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.metadata.move.Store;
@@ -62,28 +61,11 @@ record RegistrationKeys(
                                 knownEpoch,
                                 knownCheckpoint,
                                 lostState,
-                                outdatedAmong(brokers.join())));
+                                OutdatedRegistrations.among(brokers.join().entries())));
     }
 
     private static CompletableFuture<Optional<Entry>> get(Coordination coordination, Key key) {
         return coordination.get(key, ReadMode.LINEARIZABLE).toCompletableFuture();
-    }
-
-    private static List<Integer> outdatedAmong(Listing registered) {
-        return registered.entries().stream()
-                .filter(RegistrationKeys::isOutdated)
-                .flatMap(entry -> MetadataKeys.brokerOf(entry.key()).stream())
-                .sorted()
-                .toList();
-    }
-
-    private static boolean isOutdated(Entry entry) {
-        try {
-            return MetadataJson.decodeBroker(entry.key().path(), entry.value()).isOutdated();
-        } catch (MetadataFormatException broken) {
-            // The watch of the registrations reports and skips it.
-            return false;
-        }
     }
 
     /** Returns the evidence that the store is older than the data directory (R17), or null. */

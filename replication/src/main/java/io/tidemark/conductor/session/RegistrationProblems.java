@@ -1,8 +1,6 @@
 package io.tidemark.conductor.session;
 
 import io.tidemark.metadata.image.BrokerRegistration;
-import io.tidemark.wire.Schema;
-import java.util.List;
 
 /** Tells an operator why a broker cannot register. */
 final class RegistrationProblems {
@@ -12,11 +10,6 @@ final class RegistrationProblems {
         return "data directory belongs to another cluster, or the coordination store has lost its metadata:"
                 + " dataDirectory=" + profile.dataDirectory() + ", directoryClusterId=" + directoryClusterId
                 + ", storeClusterId=none; check the coordination URI and its path";
-    }
-
-    static String outdated(List<Integer> brokers) {
-        return "brokers of a release before 0.9 are registered: brokers=" + brokers + "; " + Schema.UPGRADE_STEP
-                + "; the registration of a killed broker ends with its session";
     }
 
     static String otherDirectory(BrokerProfile profile, BrokerRegistration other) {

@@ -36,6 +36,7 @@ record MoveChecks(StoreContents source, StoreContents target) {
         if (!phase.isFinal() && phase != MoveRecord.Phase.CHECKING) {
             throw new MoveFailure("another move has just started: source=" + source.store() + "; wait for it to end");
         }
+        source.requireNoOutdatedBroker();
         return Optional.empty();
     }
 

@@ -4,6 +4,7 @@ import io.tidemark.coordination.Entry;
 import io.tidemark.coordination.Key;
 import io.tidemark.coordination.Txn;
 import io.tidemark.metadata.MetadataKeys;
+import io.tidemark.metadata.OutdatedRegistrations;
 import io.tidemark.metadata.StoreKeys;
 import io.tidemark.metadata.StoreMarker;
 import java.util.List;
@@ -70,6 +71,14 @@ public record StoreContents(String store, SortedMap<Key, Entry> entries) {
         if (!live.isEmpty()) {
             throw failure.apply("brokers are still running: store=" + store + ", registrations=" + live
                     + "; stop all brokers, and after a crash or a restore wait until their sessions expire");
+        }
+    }
+
+    /** A live move or repair needs the brokers to take part, and an outdated one may not know how (R12b). */
+    public void requireNoOutdatedBroker() {
+        List<Integer> outdated = OutdatedRegistrations.among(entries.values());
+        if (!outdated.isEmpty()) {
+            throw new MoveFailure(OutdatedRegistrations.problem(outdated));
         }
     }
 

@@ -191,6 +191,7 @@ public record RepairSteps(Store store, Entry marker) {
             Predicate<Plan> isApproved,
             Consumer<String> progress) {
         return store.readAll().thenCompose(found -> {
+            found.requireNoOutdatedBroker();
             if (isFenced()) {
                 Plan plan = RebuildPlanner.plan(inventories(found), found.values(), lostBrokers, deletedTopics, nowMs);
                 return isApproved.test(plan) ? commit(plan, progress).thenApply(done -> plan) : completedFuture(plan);

@@ -113,6 +113,22 @@ class BrokerSessionTest {
         cluster.await("registered again", () -> subject.registered.size() == 2);
     }
 
+    @Test
+    void shouldBeginNoRepairBesideAnOutdatedBroker() {
+        cluster.put(MetadataKeys.CLUSTER_ID, "c1");
+        cluster.put(MetadataKeys.CONTROLLER_EPOCH, "4");
+        registerOutdated(2);
+        Subject subject = new Subject(cluster, 1, "storage-1");
+        subject.directory.epoch = 9;
+        cluster.advance(Duration.ofSeconds(30));
+        assertWaitsFor("[2]", subject);
+        assertNull(subject.rollback);
+
+        cluster.delete(MetadataKeys.brokerId(2));
+
+        cluster.await("a repair", () -> subject.rollback != null);
+    }
+
     private void registerOutdated(int broker) {
         String current = new String(MetadataJson.encode(Records.broker(broker, 1)), StandardCharsets.UTF_8);
         cluster.put(MetadataKeys.brokerId(broker), current.replaceFirst("(?<=schemaVersion.:)\\d+", "6"));

@@ -1,5 +1,6 @@
 package io.tidemark.tools.metadata;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -17,9 +18,11 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.Coordinations;
+import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.fixture.ClusterViews;
+import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.StoreKeys;
 import io.tidemark.migration.MetadataMigration;
 import io.tidemark.migration.MetadataStore;
@@ -157,7 +160,7 @@ class LiveMoveTest {
     }
 
     @Test
-    void shouldChangeNothingIfAStoreIsUnsuitable() {
+    void shouldChangeNothingIfAStoreOrABrokerIsUnsuitable() {
         startCluster(1, zk);
         assertFails("not empty", move(zk, zk.replace("127.0.0.1", "localhost")));
         assertFails("ZooKeeper, etcd or PostgreSQL target", move(zk, "local:" + root.resolve("new")));
@@ -168,6 +171,18 @@ class LiveMoveTest {
         assertEquals(
                 2, CommandRun.of("metadata", "move", "--live", "--from", zk).exitCode());
         try (Coordination store = Coordinations.open(zk, CoordinationConfig.defaults())) {
+            byte[] own = Await.value(store.get(MetadataKeys.brokerId(1), ReadMode.LINEARIZABLE))
+                    .orElseThrow()
+                    .valueText()
+                    .replace("\"broker\":1", "\"broker\":7")
+                    .replaceFirst("\"schemaVersion\":\\d+", "\"schemaVersion\":6")
+                    .getBytes(UTF_8);
+            try (var session = Await.value(store.openSession(Duration.ofSeconds(20)))) {
+                Await.value(store.commit(Txn.builder()
+                        .createEphemeral(MetadataKeys.brokerId(7), own, session)
+                        .build()));
+                assertFails("before 0.9 are registered: brokers=[7]", move(zk, etcd));
+            }
             Await.value(store.commit(
                     Txn.builder().create(StoreKeys.MOVE, new byte[0]).build()));
         }
