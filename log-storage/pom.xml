@@ -152,7 +152,7 @@
       <plugin>
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
-          <excludePackageNames>*.codec,*.format,*.internal,*.memory,*.thread,*.upload</excludePackageNames>
+          <excludePackageNames>*.codec,*.format,*.internal,*.memory,*.replica,*.replica.*,*.retry,*.thread,*.upload</excludePackageNames>
         </configuration>
       </plugin>
     </plugins>

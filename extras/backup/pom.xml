@@ -67,7 +67,7 @@
         <artifactId>maven-javadoc-plugin</artifactId>
         <configuration>
           <legacyMode>true</legacyMode>
-          <excludePackageNames>*.internal</excludePackageNames>
+          <excludePackageNames>*.internal,*.internal.*</excludePackageNames>
         </configuration>
       </plugin>
     </plugins>

@@ -502,7 +502,7 @@ final class PackagingIT {
                 ZipFile javadoc = jar(module, "-javadoc")) {
             assertNotNull(sources.getEntry(type + ".java"));
             assertTrue(javadoc.stream().anyMatch(entry -> entry.getName().endsWith(type + ".html")));
-            String internal = ".*/((internal|core|fake|memory|thread)/.*|wire/Role.html|log/Eviction.html)";
+            String internal = ".*/((internal|core|fake|memory|replica|thread)/.*|wire/Role.html|log/Eviction.html)";
             assertTrue(javadoc.stream().noneMatch(entry -> entry.getName().matches(internal)));
         }
     }

@@ -50,13 +50,9 @@ class NoJvmFlagRuleTest {
                     .forEach(call -> uses.add(type.getSimpleName() + " uses addressOffset"));
         }
 
-        // MappedFile has two released signatures. The other three work with and without the flag.
+        // These three work with and without the flag.
         assertEquals(
-                Set.of(
-                        "MappedFile uses UnsafeBuffer",
-                        "FileWindow uses SafeBuffer",
-                        "RecordCursor uses RawMemory",
-                        "RecordFields uses RawMemory"),
+                Set.of("FileWindow uses SafeBuffer", "RecordCursor uses RawMemory", "RecordFields uses RawMemory"),
                 uses);
     }
 

@@ -131,7 +131,7 @@ final class ManualTest {
                 missing.add(name);
             }
         }
-        assertTrue(names.contains("Log.append"));
+        assertTrue(names.contains("ReplicaLog.append"));
         assertEquals(List.of(), missing);
     }
 
