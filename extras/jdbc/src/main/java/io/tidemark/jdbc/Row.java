@@ -61,7 +61,7 @@ record Row(long id, long nonce, String cluster, ProducerRecord record, ByteBuffe
     }
 
     /**
-     * Returns a row's headers. They include the id, so that a relay of release 0.7 publishes it too. Each key and value
+     * Returns a row's headers. They include the id. Each key and value
      * follows its length, which has four bytes and is -1 for null.
      */
     static byte[] encode(ProducerRecord record, String tag, UUID id) {

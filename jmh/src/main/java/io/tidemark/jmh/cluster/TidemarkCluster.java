@@ -166,7 +166,6 @@ final class TidemarkCluster implements RunningCluster {
         return new NativeSender(topic, load, onCommit);
     }
 
-    /** A broker of release 0.5 may describe only some of the partitions. */
     private boolean isTrueOfEach(String topic, int count, Predicate<PartitionDescription> condition) {
         List<PartitionDescription> described =
                 client.admin().describeTopic(topic).partitions();

@@ -182,7 +182,7 @@ public final class RebuildPlanner {
     /**
      * Returns whether the store must stay fenced until further brokers report or an operator decides (R38). That is so
      * if two topics have one name, if every partition is held and at least as many brokers are missing as have
-     * reported, or if a broker of release 0.6 has reported and the plan has a risk or lacks a broker. That release
+     * reported, or if a stored report is from release 0.6 and the plan has a risk or lacks a broker. That release
      * cannot hold a partition.
      */
     private boolean isBlocked(Set<Integer> missing) {

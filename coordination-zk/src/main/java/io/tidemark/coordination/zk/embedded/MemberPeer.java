@@ -90,7 +90,7 @@ final class MemberPeer extends QuorumPeer implements Peer {
         Introductions introductions = new Introductions();
         Internals.set(QuorumPeer.class, "authLearner", this, introductions);
         Internals.set(QuorumPeer.class, "authServer", this, introductions);
-        // Selects version 1 of the election protocol.
+        // Selects version 1 of the election protocol, because a member of 0.9 admits version 2 without a greeting.
         setMultiAddressEnabled(false);
         setMyid(own.serverId());
         setElectionType(FAST_LEADER_ELECTION);

@@ -9,9 +9,9 @@ import java.util.Map;
  * have the addresses of the original's brokers, so no read may return them.
  *
  * <p>A session is local if its token has this database's {@link #ORIGIN}, or if this client has seen a renewal, which
- * is the only evidence for an owner of release 0.5. It stays local for this client, also after a failover. Other
- * sessions still get their whole TTL, because a promoted standby is a copy too, and their owners may yet arrive.
- * Thread-safe.
+ * is the only evidence for an owner without a token, such as an outdated broker that others must wait for. It stays
+ * local for this client, also after a failover. Other sessions still get their whole TTL, because a promoted standby is
+ * a copy too, and their owners may yet arrive. Thread-safe.
  */
 final class LocalSessions {
     /** SQL for 30 bits that differ for another server process, database or table. A token has 32 more below them. */

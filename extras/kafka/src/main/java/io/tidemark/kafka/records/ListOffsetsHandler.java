@@ -137,7 +137,7 @@ public final class ListOffsetsHandler implements ApiHandler<ListOffsetsRequestDa
             OffsetsReplyDecoder reply,
             short version,
             boolean readsCommitted) {
-        long endOffset = readsCommitted && reply.lastStableOffset() >= 0 ? reply.lastStableOffset() : reply.endOffset();
+        long endOffset = readsCommitted ? reply.lastStableOffset() : reply.endOffset();
         ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.OFFSET_NOT_AVAILABLE && version < OFFSET_NOT_AVAILABLE_SINCE) {
             result.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());

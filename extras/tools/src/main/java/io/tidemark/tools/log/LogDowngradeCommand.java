@@ -14,8 +14,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "downgrade",
         description = {
-            "Prepares a data directory for an earlier release.",
-            "Release 0.9 knows every feature of this one, so the command only checks the directory. To go back "
+            "Checks that the previous release can open a data directory.",
+            "Release 0.9 knows every feature of this one, so the command changes nothing. To go back "
                     + "further, start and stop 0.9 on it, and then use that release's command. The broker or "
                     + "application must be stopped.",
             "Exit code 1 when the release does not know a feature of the directory."

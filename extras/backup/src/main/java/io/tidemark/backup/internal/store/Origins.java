@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the {@link Origin} objects of a location. */
 public final class Origins {
-    /** Each drill leaves an origin that no writer ever uses, and release 0.8 rejects a list of over 1,000 keys. */
+    /** Each drill leaves an origin that no writer ever uses, and each reader of the location lists them all. */
     public static final int UNUSED_MAX = 100;
 
     private final BackupStore store;
