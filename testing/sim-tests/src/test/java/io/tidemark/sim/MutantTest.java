@@ -12,8 +12,11 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class MutantTest {
-    private static final List<String> SAMPLE =
-            List.of("high-watermark-over-stored-isr-only", "elect-after-loss", "group-reply-before-commit");
+    private static final List<String> SAMPLE = List.of(
+            "high-watermark-over-stored-isr-only",
+            "elect-after-loss",
+            "group-reply-before-commit",
+            "repair-without-consent");
 
     @Test
     void shouldKillTheSelectedMutants() {

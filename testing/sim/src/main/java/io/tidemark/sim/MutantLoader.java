@@ -8,6 +8,7 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MutantLoader extends ClassLoader {
     private static final String ROOT_PACKAGE = "io.tidemark.";
-    /** Packages in dependency order: each uses only earlier ones. */
+    /** Packages in dependency order: each uses only earlier ones. A class belongs to its longest match. */
     private static final List<String> LOWER = List.of(
             "shaded.",
             "coordination.",
@@ -35,21 +36,23 @@ final class MutantLoader extends ClassLoader {
             "wire.",
             "transport.",
             "partition.",
-            "image.",
+            "metadata.image.",
             "controller.",
-            "metadata.");
+            "metadata.",
+            "metadata.move.",
+            "metadata.rebuild.");
 
     /** Stays open, because indexing the class path takes longer than compiling a mutant. */
     private static @Nullable StandardJavaFileManager files;
 
     private final Map<String, byte[]> changed;
-    /** The packages below the mutated class. They come from the parent loader, which keeps their JIT-compiled code. */
-    private final List<String> shared;
+    /** The packages below this layer come from the parent loader, which keeps their JIT-compiled code. */
+    private final int mutatedLayer;
 
-    private MutantLoader(Map<String, byte[]> changed, List<String> shared) {
+    private MutantLoader(Map<String, byte[]> changed, int mutatedLayer) {
         super(MutantLoader.class.getClassLoader());
         this.changed = changed;
-        this.shared = shared;
+        this.mutatedLayer = mutatedLayer;
     }
 
     /**
@@ -77,28 +80,20 @@ final class MutantLoader extends ClassLoader {
         }
         Map<String, byte[]> classes = new TreeMap<>();
         collector.outputs.forEach((name, bytes) -> classes.put(name, bytes.toByteArray()));
-        return new MutantLoader(classes, below(mutant.type()));
+        return new MutantLoader(classes, layerOf(mutant.type()));
     }
 
-    private static List<String> below(String type) {
-        for (int i = 0; i < LOWER.size(); i++) {
-            if (type.startsWith(LOWER.get(i))) {
-                return LOWER.subList(0, i);
-            }
-        }
-        return LOWER;
+    /** Returns the position in {@link #LOWER} of a class, named relative to the root, or the size if it is above. */
+    private static int layerOf(String type) {
+        return LOWER.stream()
+                .filter(type::startsWith)
+                .max(Comparator.comparingInt(String::length))
+                .map(LOWER::indexOf)
+                .orElse(LOWER.size());
     }
 
     private boolean isShared(String name) {
-        if (!name.startsWith(ROOT_PACKAGE)) {
-            return true;
-        }
-        for (String lower : shared) {
-            if (name.startsWith(lower, ROOT_PACKAGE.length())) {
-                return true;
-            }
-        }
-        return false;
+        return !name.startsWith(ROOT_PACKAGE) || layerOf(name.substring(ROOT_PACKAGE.length())) < mutatedLayer;
     }
 
     static String sourceOf(String path) {
