@@ -17,6 +17,8 @@ final class ClientScenarios {
         Sent sent = scenario.send(1)[0];
         scenario.cutClient(only);
         scenario.awaitLogEnd(only, 2);
+        // The network would otherwise deliver the reply when it heals, and the client would not send the batch again.
+        scenario.resetClient(only);
         scenario.kill(only);
         scenario.healClient(only);
         scenario.start(only);
