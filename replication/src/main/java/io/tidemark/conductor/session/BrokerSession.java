@@ -19,12 +19,10 @@ import io.tidemark.metadata.MetadataKeys;
 import io.tidemark.metadata.OutdatedRegistrations;
 import io.tidemark.metadata.StoreMarker;
 import io.tidemark.metadata.image.BrokerRegistration;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -382,7 +380,7 @@ public final class BrokerSession {
             return;
         }
         if (found.clusterId().isEmpty()) {
-            createCluster(current, with);
+            commit(current, RegistrationKeys.newCluster(random), result -> read(current, with));
             return;
         }
         String clusterId = found.clusterId().get().valueText();
@@ -522,12 +520,6 @@ public final class BrokerSession {
                     }
                     then(current, events.prepare(names), done -> next.run());
                 });
-    }
-
-    private void createCluster(int current, Session with) {
-        UUID id = new UUID(random.nextLong(), random.nextLong());
-        byte[] value = id.toString().getBytes(StandardCharsets.UTF_8);
-        commit(current, Txn.builder().create(MetadataKeys.CLUSTER_ID, value).build(), result -> read(current, with));
     }
 
     private void resolveExisting(int current, Session with, String clusterId, RegistrationKeys found) {

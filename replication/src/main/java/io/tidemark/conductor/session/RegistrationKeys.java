@@ -14,11 +14,14 @@ import io.tidemark.metadata.StoreMarker;
 import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.metadata.move.Store;
 import io.tidemark.partition.StoreRollback;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /** What a broker reads before it registers, and the writes that are conditional on it. */
@@ -101,6 +104,13 @@ record RegistrationKeys(
      */
     boolean missedCheckpoints() {
         return MetadataJson.numberOf(checkpoint) > knownCheckpoint.sequence() + 1;
+    }
+
+    /** Gives an empty store a random cluster id. */
+    static Txn newCluster(RandomGenerator random) {
+        UUID id = new UUID(random.nextLong(), random.nextLong());
+        byte[] value = id.toString().getBytes(StandardCharsets.UTF_8);
+        return Txn.builder().create(MetadataKeys.CLUSTER_ID, value).build();
     }
 
     Txn.Builder registrationOf(BrokerRegistration broker, Session with) {
