@@ -97,7 +97,7 @@ class LogWorkTest {
                 .assertAtMost(FSYNCS, 1)
                 .assertAtMost(WRITES, 2)
                 .assertAtMost(FILE_CALLS, 3)
-                .assertAtMost(HEAP_BYTES, 20);
+                .assertNoneOrAtMost(HEAP_BYTES, 20);
     }
 
     // The in-memory disk may be too small. Nothing is flushed, so that a slow disk does not delay the test.

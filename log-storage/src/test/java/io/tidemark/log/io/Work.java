@@ -59,12 +59,16 @@ public final class Work {
      * the counter may then have lost its connection to the product.
      */
     public Work assertAtMost(String kind, double limit) {
-        final long total = totals.getOrDefault(kind, 0L);
-        if (average(total) > limit) {
-            fail(describe(kind, limit, "Remove the added work. Raise the limit only with a reason in the commit."));
-        }
-        if (total == 0 && limit >= 1) {
+        if (totals.getOrDefault(kind, 0L) == 0 && limit >= 1) {
             fail(describe(kind, limit, "Nothing was counted. Repair the counter, or lower the limit to 0."));
+        }
+        return assertNoneOrAtMost(kind, limit);
+    }
+
+    /** Like {@link #assertAtMost}, for work that the optimizing compiler may remove, such as an allocation. */
+    public Work assertNoneOrAtMost(String kind, double limit) {
+        if (average(totals.getOrDefault(kind, 0L)) > limit) {
+            fail(describe(kind, limit, "Remove the added work. Raise the limit only with a reason in the commit."));
         }
         return this;
     }
