@@ -10,7 +10,8 @@ import java.util.TreeMap;
 /**
  * An immutable specification of a topic to create; see {@link #builder}. The defaults are the controller's {@code
  * num.partitions} (3), {@code default.replication.factor} and {@code min.isr}. If neither sets a replication factor,
- * the topic starts on the running brokers and grows to three replicas as brokers join.
+ * the topic starts on the running brokers and grows to three replicas as brokers join. A topic is {@link
+ * Durability#FSYNCED} unless you choose otherwise.
  */
 public final class NewTopic {
     /** The strategy that the controller uses to assign replicas to brokers. */
@@ -29,12 +30,13 @@ public final class NewTopic {
 
     /** The point at which a replica acknowledges a record for {@link Acks#ALL}. */
     public enum Durability {
-        /** After the append. Acknowledged records are lost only if all in-sync replicas lose power at once. */
-        REPLICATED,
         /**
-         * After an fsync. Acknowledged records survive a power failure of all replicas, but each acknowledgement waits
-         * for the disks.
+         * After the append, which is faster. If all in-sync replicas lose power at once, the latest acknowledged
+         * records are lost. Committed offsets are always fsynced, so a commit can then outlive the outputs that were
+         * written to such a topic.
          */
+        REPLICATED,
+        /** After an fsync, so that acknowledged records survive a power failure of all replicas. The default. */
         FSYNCED
     }
 
@@ -74,8 +76,8 @@ public final class NewTopic {
         return values.minIsr;
     }
 
-    /** Returns the durability; default {@link Durability#REPLICATED}. */
-    public Durability durability() {
+    /** Returns the durability, or empty for the default. */
+    public Optional<Durability> durability() {
         return values.durability;
     }
 
@@ -105,7 +107,7 @@ public final class NewTopic {
         private OptionalInt partitions = OptionalInt.empty();
         private OptionalInt replicationFactor = OptionalInt.empty();
         private OptionalInt minIsr = OptionalInt.empty();
-        private Durability durability = Durability.REPLICATED;
+        private Optional<Durability> durability = Optional.empty();
         private Optional<Placement> chosenPlacement = Optional.empty();
         private Placement placement = Placement.SPREAD;
         private List<List<Integer>> assignment = List.of();
@@ -146,9 +148,9 @@ public final class NewTopic {
             return this;
         }
 
-        /** Sets the durability. {@link Admin#alterTopic} can change it later. */
+        /** Sets the durability; default {@link Durability#FSYNCED}. {@link Admin#alterTopic} can change it later. */
         public Builder durability(Durability value) {
-            durability = Objects.requireNonNull(value, "durability");
+            durability = Optional.of(Objects.requireNonNull(value, "durability"));
             return this;
         }
 

@@ -9,6 +9,7 @@ import io.tidemark.controller.DrainBroker;
 import io.tidemark.controller.PartitionChanges;
 import io.tidemark.controller.PartitionResult;
 import io.tidemark.controller.Placement;
+import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicDefaults;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.image.TopicConfig;
@@ -206,10 +207,8 @@ public final class AdminCommands {
     }
 
     private static Durability durability(AdminCommand command) {
-        String text = command.settings().getOrDefault(AdminSettings.DURABILITY, Durability.REPLICATED.name());
-        return Durability.named(text)
-                .orElseThrow(() -> new IllegalArgumentException("unknown durability: topic=" + command.topic()
-                        + ", durability=" + text + "; known are " + Durability.NAMES));
+        String text = command.settings().getOrDefault(AdminSettings.DURABILITY, "");
+        return TopicCreation.durability(command.topic(), text);
     }
 
     private static Placement placement(AdminCommand command) {

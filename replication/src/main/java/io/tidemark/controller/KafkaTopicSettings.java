@@ -6,7 +6,7 @@ import io.tidemark.partition.Durability;
 import io.tidemark.text.LogText;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** Derives {@code min.isr} and {@code durability} from the two settings that Kafka has in their place. */
 public final class KafkaTopicSettings {
@@ -23,21 +23,29 @@ public final class KafkaTopicSettings {
     public static Map<String, String> translate(Map<String, String> settings) {
         Map<String, String> own = new TreeMap<>();
         settings.forEach((name, text) -> own.put(name.strip(), text.strip()));
-        derive(own, TopicConfig.MIN_INSYNC_REPLICAS, AlterTopic.MIN_ISR, KafkaTopicSettings::minIsr);
-        derive(own, TopicConfig.FLUSH_MESSAGES, AlterTopic.DURABILITY, KafkaTopicSettings::durability);
+        String minIsr = parsed(own, TopicConfig.MIN_INSYNC_REPLICAS);
+        if (minIsr != null) {
+            derive(own, TopicConfig.MIN_INSYNC_REPLICAS, AlterTopic.MIN_ISR, minIsr(minIsr));
+        }
+        String flushMessages = parsed(own, TopicConfig.FLUSH_MESSAGES);
+        if (flushMessages != null && asksForFsync(flushMessages)) {
+            derive(own, TopicConfig.FLUSH_MESSAGES, AlterTopic.DURABILITY, Durability.FSYNCED.name());
+        }
         return own;
     }
 
-    private static void derive(Map<String, String> own, String alias, String name, UnaryOperator<String> convert) {
+    private static @Nullable String parsed(Map<String, String> own, String alias) {
         String text = own.get(alias);
-        if (text != null) {
-            String value = convert.apply(
-                    text.isEmpty() ? "" : TopicKey.named(alias).orElseThrow().parse(text));
-            String other = own.put(name, value);
-            if (other != null && !other.equalsIgnoreCase(value)) {
-                throw new IllegalArgumentException(
-                        LogText.escape(alias + "=" + text + " conflicts with " + name + "=" + other + "; remove one"));
-            }
+        return text == null || text.isEmpty()
+                ? text
+                : TopicKey.named(alias).orElseThrow().parse(text);
+    }
+
+    private static void derive(Map<String, String> own, String alias, String name, String value) {
+        String other = own.put(name, value);
+        if (other != null && !other.equalsIgnoreCase(value)) {
+            throw new IllegalArgumentException(LogText.escape(
+                    alias + "=" + own.get(alias) + " conflicts with " + name + "=" + other + "; remove one"));
         }
     }
 
@@ -48,10 +56,10 @@ public final class KafkaTopicSettings {
 
     /**
      * Kafka fsyncs before it acknowledges the record that reaches the count, which a background flush cannot match. So
-     * every acknowledgement waits for an fsync, unless the count is more than a segment can hold.
+     * every acknowledgement waits for an fsync. A count that no segment can hold chooses nothing, and neither does a
+     * reset: tools copy Kafka's default, or reset every key that they do not manage, without anybody's decision.
      */
-    private static String durability(String flushMessages) {
-        boolean isUnlimited = flushMessages.isEmpty() || Long.parseLong(flushMessages) >= Integer.MAX_VALUE;
-        return (isUnlimited ? Durability.REPLICATED : Durability.FSYNCED).name();
+    private static boolean asksForFsync(String flushMessages) {
+        return !flushMessages.isEmpty() && Long.parseLong(flushMessages) < Integer.MAX_VALUE;
     }
 }

@@ -38,7 +38,8 @@ public final class TopicAlteration {
         int minIsrMax =
                 changes.containsKey(TopicConfig.MIN_INSYNC_REPLICAS) ? Integer.MAX_VALUE : before.replicationFactor();
         int minIsr = minIsr(before, changes.get(AlterTopic.MIN_ISR), minIsrMax);
-        Durability durability = durability(before, changes.get(AlterTopic.DURABILITY));
+        String chosen = changes.get(AlterTopic.DURABILITY);
+        Durability durability = chosen == null ? before.durability() : TopicCreation.durability(before.name(), chosen);
         // Kafka's names must not describe a value that was replaced under Tidemark's.
         if (minIsr != before.minIsr()) {
             changes.putIfAbsent(TopicConfig.MIN_INSYNC_REPLICAS, "");
@@ -56,18 +57,6 @@ public final class TopicAlteration {
         boolean isSame =
                 minIsr == before.minIsr() && durability == before.durability() && config.equals(before.config());
         return isSame ? before : next;
-    }
-
-    private static Durability durability(TopicState before, @Nullable String text) {
-        if (text == null) {
-            return before.durability();
-        }
-        if (text.isEmpty()) {
-            return Durability.REPLICATED;
-        }
-        return Durability.named(text)
-                .orElseThrow(() -> new IllegalArgumentException("unknown durability: topic=" + before.name()
-                        + ", durability=" + text + "; expected one of " + Durability.NAMES));
     }
 
     private static int minIsr(TopicState before, @Nullable String text, int last) {

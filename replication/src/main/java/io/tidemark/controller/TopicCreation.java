@@ -3,6 +3,7 @@ package io.tidemark.controller;
 import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.metadata.image.GrowthScope;
 import io.tidemark.metadata.image.TopicState;
+import io.tidemark.partition.Durability;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,7 @@ public final class TopicCreation {
 
     public static final int PARTITIONS_DEFAULT = 3;
     public static final int MIN_ISR_DEFAULT = 2;
+    public static final Durability DURABILITY_DEFAULT = Durability.FSYNCED;
 
     private TopicCreation() {}
 
@@ -145,6 +147,20 @@ public final class TopicCreation {
                         orDefault(request.minIsr(), MIN_ISR_DEFAULT),
                         request.durability())
                 .configured(request.config());
+    }
+
+    /**
+     * Parses the setting {@code durability}. An empty text gives the default.
+     *
+     * @throws IllegalArgumentException if the text names no durability
+     */
+    public static Durability durability(String topic, String text) {
+        if (text.isEmpty()) {
+            return DURABILITY_DEFAULT;
+        }
+        return Durability.named(text)
+                .orElseThrow(() -> new IllegalArgumentException("unknown durability: topic=" + topic + ", durability="
+                        + text + "; expected one of " + Durability.NAMES));
     }
 
     static String existsMessage(String name) {

@@ -127,9 +127,7 @@ final class TopicBeans implements AutoCloseable {
                         compare(found, "partitions", count, topic.partitions().size()));
         bean.replicationFactor().ifPresent(count -> compare(found, "replicas", count, topic.replicationFactor()));
         bean.minIsr().ifPresent(count -> compare(found, "minIsr", count, first.minIsr()));
-        if (bean.durability() == NewTopic.Durability.FSYNCED) {
-            compare(found, "durability", bean.durability(), first.durability());
-        }
+        bean.durability().ifPresent(chosen -> compare(found, "durability", chosen, first.durability()));
         bean.settings()
                 .forEach((key, value) -> compare(
                         found,

@@ -47,10 +47,11 @@ public final class TopicKey {
                     .defaultInWords("The broker's")
                     .describedAs("Writes with acks ALL are rejected while the ISR is smaller than this; 1 to the"
                             + " replication factor"),
-            TOPIC.define("durability", "replicated")
-                    .describedAs("With `fsynced`, acknowledgements with acks ALL wait for an fsync. A change takes"
-                            + " effect when the whole ISR has fsynced the committed records, and `topic describe` then"
-                            + " shows it"));
+            TOPIC.define("durability", "fsynced")
+                    .describedAs("With `fsynced`, acknowledgements with acks ALL wait for an fsync. With `replicated`"
+                            + " they do not, so a power failure of all replicas can lose the latest records. A change"
+                            + " takes effect when the whole ISR has fsynced the committed records, and `topic describe`"
+                            + " then shows it"));
 
     public static final List<TopicKey> ALL = List.of(
             new TopicKey(TopicConfig.CLEANUP_POLICY, Type.LIST, TopicKey::policy)
@@ -102,9 +103,9 @@ public final class TopicKey {
                     .describedAs("Sets `min.isr`. A value above the number of replicas means that all replicas must be"
                             + " in sync"),
             whole(TopicConfig.FLUSH_MESSAGES, 1)
-                    .defaultInWords("No limit")
-                    .describedAs("Any count below 2147483647 sets `durability=fsynced`. Other counts set"
-                            + " `durability=replicated`"),
+                    .defaultInWords("1, or no limit if the topic is `replicated`")
+                    .describedAs("Any count below 2147483647 sets `durability=fsynced`. Other counts, and"
+                            + " deleting the key, leave the durability as it is"),
             whole(TopicConfig.FLUSH_MS, 0)
                     .defaultInWords("The broker's `flush.interval.ms`")
                     .describedAs("Time after which each replica fsyncs new records in the background. Acknowledgements"

@@ -297,7 +297,7 @@ final class Amendment {
         long unknown = replicas.stream()
                 .filter(broker -> broker != returning)
                 .filter(broker -> (!logs.containsKey(broker) && state.isReplica(broker))
-                        || BrokerSurvey.mayLackRecords(brokers.condition(broker), topic))
+                        || BrokerSurvey.mayLackRecords(brokers.condition(broker), topic.durability()))
                 .count();
         long copiesMin = Math.min(known.topic().minIsr(), replicas.size()) - unknown;
         LogChoice choice = new LogChoice(logs, Optional.of(state), broker -> broker == returning, copiesMin, true);
@@ -309,7 +309,8 @@ final class Amendment {
             quarantine(returning, own.id());
             warnings.add(RebuildPlanner.divergence(topic.name() + "-" + own.id().partition(), returning));
         }
-        boolean mayLackRecords = BrokerSurvey.mayLackRecords(brokers.condition(returning), known.topic());
+        boolean mayLackRecords = BrokerSurvey.mayLackRecords(
+                brokers.condition(returning), known.topic().durability());
         if (tail != null && tail.mayBeAcknowledged()) {
             declareLoss(own.id(), state, own, tail.from());
             if (choice.isUncompared(tail, source)) {

@@ -2,8 +2,8 @@ package io.tidemark.metadata.rebuild;
 
 import io.tidemark.metadata.Inventory;
 import io.tidemark.metadata.Inventory.Condition;
-import io.tidemark.metadata.image.TopicState;
 import io.tidemark.metadata.move.MoveFailure;
+import io.tidemark.partition.Durability;
 import io.tidemark.partition.Replica;
 import io.tidemark.partition.StoreRollback;
 import java.util.List;
@@ -166,10 +166,10 @@ final class BrokerSurvey {
                         .orElse(condition(broker));
     }
 
-    /** Returns whether a replica in this condition may lack records of the topic that it has acknowledged. */
-    static boolean mayLackRecords(Condition condition, TopicState topic) {
+    /** Returns whether a replica in this condition may lack records that it has acknowledged with this durability. */
+    static boolean mayLackRecords(Condition condition, Durability durability) {
         return condition == Condition.FLUSHED_LOST
-                || (condition == Condition.UNFLUSHED_LOST && !topic.durability().requiresFsync());
+                || (condition == Condition.UNFLUSHED_LOST && !durability.requiresFsync());
     }
 
     /**

@@ -273,9 +273,11 @@ final class PartitionRebuild {
      * waiting cannot help, so the partition resumes and declares a loss without consent (R39).
      */
     private boolean mayHaveLostTail() {
+        // Without a state, the topic's durability may be a guess, which says nothing about the earlier records.
+        Durability durability = used.isPresent() ? topic.durability() : Durability.REPLICATED;
         long affected = replicas()
                 .map(broker -> damageOf(broker).isPresent() ? Condition.FLUSHED_LOST : conditionOf(broker))
-                .filter(condition -> BrokerSurvey.mayLackRecords(condition, topic))
+                .filter(condition -> BrokerSurvey.mayLackRecords(condition, durability))
                 .count();
         return affected >= Math.min(minIsr(), assignment.size());
     }

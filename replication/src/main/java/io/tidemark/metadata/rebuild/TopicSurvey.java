@@ -11,7 +11,6 @@ import io.tidemark.metadata.image.Tombstone;
 import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.metadata.image.TopicState;
 import io.tidemark.metadata.move.MoveFailure;
-import io.tidemark.partition.Durability;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -221,7 +220,7 @@ final class TopicSurvey {
         List<TopicState> saved = saved(broker -> true).toList();
         // If nobody knows the settings, any limit of retention could delete records that the topic was meant to keep.
         TopicState guessed = new TopicState(
-                        name, id, count, copies, TopicCreation.MIN_ISR_DEFAULT, Durability.REPLICATED)
+                        name, id, count, copies, TopicCreation.MIN_ISR_DEFAULT, TopicCreation.DURABILITY_DEFAULT)
                 .configured(KEEP_EVERYTHING);
         TopicState newest = Stream.concat(saved.stream(), stored.map(this::withLateRetention).stream())
                 .reduce((a, b) -> b.isNewerThan(a) ? b : a)

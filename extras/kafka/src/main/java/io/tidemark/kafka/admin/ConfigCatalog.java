@@ -11,7 +11,6 @@ import io.tidemark.metadata.image.GrowthScope;
 import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.metadata.image.TopicKey;
 import io.tidemark.metadata.image.TopicState;
-import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.GroupsTopic;
 import java.util.Collection;
@@ -241,9 +240,9 @@ public final class ConfigCatalog {
                 TopicConfig.MIN_INSYNC_REPLICAS,
                 Integer.toString(minIsr),
                 minIsr == Math.min(defaults.minIsr(), replicas) ? DEFAULT_SOURCE : TOPIC_SOURCE);
-        if (topic.durability() == Durability.FSYNCED) {
-            put(entries, TopicConfig.FLUSH_MESSAGES, "1", TOPIC_SOURCE);
-        }
+        // As an override, the value would be a difference for tools that manage topics, which no reset removes.
+        boolean isFsynced = topic.durability().requiresFsync() || topic.isInternal();
+        put(entries, TopicConfig.FLUSH_MESSAGES, isFsynced ? "1" : KafkaTopicSettings.UNLIMITED, DEFAULT_SOURCE);
         TopicConfig config = TopicLogConfig.overrides(log, topic);
         config.number(TopicConfig.TIMESTAMP_DIFFERENCE_MAX_MS).ifPresent(ms -> {
             put(entries, TopicConfig.TIMESTAMP_BEFORE_MAX_MS, Long.toString(ms), DEFAULT_SOURCE);

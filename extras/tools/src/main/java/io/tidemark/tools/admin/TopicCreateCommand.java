@@ -47,8 +47,8 @@ final class TopicCreateCommand extends ClientCommand implements Runnable {
     @Option(
             names = "--durability",
             paramLabel = "KIND",
-            description = "When a replica counts towards acks ALL: replicated (after the append, the default) or "
-                    + "fsynced (after fsync).")
+            description = "When a replica counts towards acks ALL: fsynced (after an fsync, the default) or "
+                    + "replicated (after the append; a power failure of all replicas can lose records).")
     private NewTopic.@Nullable Durability durability;
 
     @Option(

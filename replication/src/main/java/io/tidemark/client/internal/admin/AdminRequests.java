@@ -1,7 +1,6 @@
 package io.tidemark.client.internal.admin;
 
 import io.tidemark.client.NewTopic;
-import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.metadata.image.TopicKey;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
@@ -54,12 +53,8 @@ public final class AdminRequests {
         topic.replicationFactor()
                 .ifPresent(count -> settings.put(AdminSettings.REPLICATION_FACTOR, Integer.toString(count)));
         topic.minIsr().ifPresent(count -> settings.put(AdminSettings.MIN_ISR, Integer.toString(count)));
-        // The builder's defaults must not replace what the settings ask for.
-        final boolean hasDurability =
-                settings.containsKey(AdminSettings.DURABILITY) || settings.containsKey(TopicConfig.FLUSH_MESSAGES);
-        if (!hasDurability || topic.durability() != NewTopic.Durability.REPLICATED) {
-            settings.put(AdminSettings.DURABILITY, topic.durability().name());
-        }
+        topic.durability().ifPresent(chosen -> settings.put(AdminSettings.DURABILITY, chosen.name()));
+        // The builder's default must not replace what the settings ask for.
         if (!settings.containsKey(AdminSettings.PLACEMENT) || topic.placement() != NewTopic.Placement.SPREAD) {
             settings.put(AdminSettings.PLACEMENT, topic.placement().name());
         }
