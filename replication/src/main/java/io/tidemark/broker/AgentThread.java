@@ -130,14 +130,19 @@ final class AgentThread implements RunningAgent {
         return !thread.isAlive();
     }
 
-    /** Wakes and stops the agent, and joins its thread, interrupting it once after the timeout. */
-    @Override
-    public void stop(Duration timeout) {
+    /** Wakes the agent, and makes its thread end after the current duty cycle. Any thread may call this. */
+    void end() {
         isStopped = true;
         LockSupport.unpark(thread);
         if (idleStrategy instanceof ParkIdle parking) {
             parking.wakeUp();
         }
+    }
+
+    /** Ends the agent and joins its thread, interrupting it once after the timeout. */
+    @Override
+    public void stop(Duration timeout) {
+        end();
         Uninterruptibly.join(thread, timeout);
         if (thread.isAlive()) {
             thread.interrupt();

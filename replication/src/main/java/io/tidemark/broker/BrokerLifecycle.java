@@ -80,7 +80,7 @@ final class BrokerLifecycle {
     private @Nullable BrokerMetrics metrics;
     private @Nullable ProtocolListener kafka;
     private @Nullable RunningAgent kafkaThread;
-    private final List<AgentThread> syncThreads = new ArrayList<>();
+    private final List<SyncThreads> syncThreads = new ArrayList<>();
     private final LoaderThreads loaders;
     private final DiskCalls disk = new DiskCalls(new SystemFileSystem());
     private final HeapReserve heap = new HeapReserve(nanoClock);
@@ -366,7 +366,7 @@ final class BrokerLifecycle {
             kafka.stopWaiting();
         }
         stop(kafkaThread);
-        syncThreads.forEach(this::stop);
+        syncThreads.forEach(threads -> step("stop a thread", () -> done(() -> threads.stop(config.closeTimeout()))));
         step("stop the loader threads", () -> done(() -> loaders.stop(config.closeTimeout())));
         stop(conductorThread);
         stop(maintenanceThread);
@@ -503,16 +503,16 @@ final class BrokerLifecycle {
     private void startLane(int number, BrokerAgents created, long deadlineNs) {
         LaneAgent agent = created.lanes().get(number);
         CompletableFuture<InetSocketAddress> address = agent.address();
-        ThreadParker parker = new ThreadParker();
-        agent.sync().wakeUp(parker::wakeUp);
         agent.loadOn(loaders);
         // A failed sync agent fails the lane: appends that wait for an fsync would never be acknowledged.
-        syncThreads.add(startThread(
-                threadName("sync-" + number),
+        String name = threadName("sync-" + number);
+        AgentErrors syncErrors = errorsOf("the lane");
+        syncThreads.add(new SyncThreads(
                 agent.sync(),
-                new ParkIdle(parker::idle),
-                heap::hasRoom,
-                errorsOf("the lane")));
+                (index, sync, parking) -> AgentThread.start(
+                        index == 0 ? name : name + "-" + index, sync, parking, heap::hasRoom, syncErrors),
+                disk,
+                nanoClock));
         LaneIdle idle = new LaneIdle(agent, new IdleYield(config.idleYield().toNanos(), nanoClock));
         AgentErrors errors = errorsOf("the lane", (reason, thrown) -> {
             // A bind failure is reported through the address future.

@@ -19,7 +19,9 @@ final class LaneWatchdog {
 
     private final List<LaneAgent> lanes;
     private final List<Watchdog> threads = new ArrayList<>();
-    private final List<Watchdog> fsyncs = new ArrayList<>();
+    /** For each lane, one for each sync agent. Fsyncs that complete beside a hung one must not hide it. */
+    private final List<List<Watchdog>> fsyncs = new ArrayList<>();
+
     private final List<Watchdog> loads = new ArrayList<>();
     private final Watchdog upkeep;
     private final MaintenanceAgent disk;
@@ -34,18 +36,32 @@ final class LaneWatchdog {
         upkeep = Watchdog.of(disk, disk::cycles, calls, () -> true, Math.max(timeoutNs, UPKEEP_TIMEOUT_MIN_NS));
         ToLongFunction<Thread> loaderCalls = calls::of;
         for (LaneAgent lane : lanes) {
-
-            SyncAgent sync = lane.sync();
-            // An fsync is retried for as long as there is no file descriptor. If those calls were progress, the broker
-            // would keep its leaderships while the writes to fsynced topics wait for ever.
-            DiskProgress syncCalls = agent -> sync.isRetrying() ? 0 : calls.of(agent);
-            // At a change of the role, the lane waits for a truncation that the sync agent is running. If that makes
+            List<SyncAgent> syncs = lane.sync().agents();
+            // At a change of the role, the lane waits for a truncation that a sync agent is running. If that makes
             // ten disk calls of 1 s each, the lane would otherwise pass the default timeout of 6 s.
-            DiskProgress laneCalls = agent -> calls.of(agent) + syncCalls.of(sync);
+            DiskProgress laneCalls = agent -> calls.of(agent) + callsOf(syncs, calls);
             threads.add(Watchdog.of(lane, lane.proxy()::moves, laneCalls, lane.proxy()::ping, timeoutNs));
-            fsyncs.add(Watchdog.of(sync, sync::replies, syncCalls, () -> true, timeoutNs));
+            fsyncs.add(syncs.stream()
+                    .map(sync -> Watchdog.of(sync, sync::replies, agent -> callsOf(sync, calls), () -> true, timeoutNs))
+                    .toList());
             loads.add(new Watchdog(() -> lane.loadProgress(loaderCalls), () -> true, timeoutNs));
         }
+    }
+
+    /**
+     * An fsync is retried for as long as there is no file descriptor. If those calls were progress, the broker would
+     * keep its leaderships while the writes to fsynced topics wait for ever.
+     */
+    private static long callsOf(SyncAgent sync, DiskProgress calls) {
+        return sync.isBusy() && !sync.isRetrying() ? calls.of(sync) : 0;
+    }
+
+    private static long callsOf(List<SyncAgent> syncs, DiskProgress calls) {
+        long total = 0;
+        for (int i = 0; i < syncs.size(); i++) {
+            total += callsOf(syncs.get(i), calls);
+        }
+        return total;
     }
 
     /** Ticks the session, or ends it during a stall (R10). Must be called many times per session timeout. */
@@ -76,8 +92,11 @@ final class LaneWatchdog {
             if (threads.get(lane).isStalled(nowNs)) {
                 stalled = "lane " + lane;
             }
-            if (fsyncs.get(lane).isStalledWhile(lanes.get(lane).sync().isAwaited(), nowNs)) {
-                stalled = "the disk of lane " + lane;
+            List<SyncAgent> syncs = lanes.get(lane).sync().agents();
+            for (int i = 0; i < syncs.size(); i++) {
+                if (fsyncs.get(lane).get(i).isStalledWhile(syncs.get(i).isAwaited(), nowNs)) {
+                    stalled = "the disk of lane " + lane;
+                }
             }
             if (loads.get(lane).isStalledWhile(lanes.get(lane).isLoading(), nowNs)) {
                 stalled = "a read from the disk of lane " + lane;

@@ -23,7 +23,7 @@ import io.tidemark.pipeline.event.ReplicationEvent;
 import io.tidemark.pipeline.progress.OffsetLookup;
 import io.tidemark.pipeline.progress.ProducerTimers;
 import io.tidemark.pipeline.progress.ProgressStage;
-import io.tidemark.pipeline.progress.SyncAgent;
+import io.tidemark.pipeline.progress.SyncQueue;
 import io.tidemark.pipeline.progress.SyncRequests;
 import io.tidemark.pipeline.request.BarrierService;
 import io.tidemark.pipeline.request.Handshakes;
@@ -114,7 +114,7 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
     private boolean timeIsStale = true;
     private long nowNs;
 
-    Lane(LaneContext context, LaneRing ring, Transport transport, SyncAgent sync, Executor loaders) {
+    Lane(LaneContext context, LaneRing ring, Transport transport, SyncQueue sync, Executor loaders) {
         faults = new LaneFaults(context);
         fullLogs = new FullLogs(faults);
         this.context = context;

@@ -10,7 +10,7 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.pipeline.context.LaneConfig;
 import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.context.LeaseRule;
-import io.tidemark.pipeline.progress.SyncAgent;
+import io.tidemark.pipeline.progress.SyncQueue;
 import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.pipeline.ring.LaneRing;
 import io.tidemark.pipeline.ring.LaneWaker;
@@ -34,7 +34,7 @@ public final class LaneAgent implements Agent {
     private final LaneWaker waker = new LaneWaker();
     private final LaneRing ring;
     private final LaneProxy proxy;
-    private final SyncAgent sync;
+    private final SyncQueue sync;
     private final CompletableFuture<InetSocketAddress> address = new CompletableFuture<>();
     private final AtomicBoolean closed = new AtomicBoolean();
     private Executor loaders = Runnable::run;
@@ -46,15 +46,12 @@ public final class LaneAgent implements Agent {
         this.context = context;
         this.ring = new LaneRing(context.config().limits().ringSize(), waker);
         this.proxy = new LaneProxy(ring);
-        this.sync = new SyncAgent(
+        this.sync = new SyncQueue(
                 "sync-" + context.config().brokerId() + "-" + context.config().lane(), proxy, context.clock());
     }
 
-    /**
-     * Returns the agent that fsyncs this lane's logs. It blocks on the disk and needs its own thread. Unless it runs,
-     * FSYNCED topics commit nothing.
-     */
-    public SyncAgent sync() {
+    /** Returns the requests to fsync this lane's logs. Unless their agents run, FSYNCED topics commit nothing. */
+    public SyncQueue sync() {
         return sync;
     }
 

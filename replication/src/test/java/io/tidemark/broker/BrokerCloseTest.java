@@ -38,7 +38,7 @@ class BrokerCloseTest {
                             "tidemark-2-lane-0",
                             "tidemark-2-maintenance",
                             "tidemark-2-sync-0"),
-                    Leftovers.threads());
+                    Leftovers.lastingThreads());
             assertFalse(Leftovers.files(root.resolve("broker-1")).isEmpty());
 
             Broker first = cluster.broker(1);
@@ -53,7 +53,7 @@ class BrokerCloseTest {
                             "tidemark-2-lane-0",
                             "tidemark-2-maintenance",
                             "tidemark-2-sync-0"),
-                    Leftovers.threads());
+                    Leftovers.lastingThreads());
             assertTrue(cluster.read(MetadataKeys.brokerId(1)).isEmpty(), "the registration is there");
             // The other broker takes over.
             Cluster.await("leads", () -> cluster.state("orders", 0).leader().broker() == 2);

@@ -53,7 +53,7 @@ class InvokedBrokerTest {
             assertEquals(
                     Set.of("tidemark-41-maintenance", "tidemark-41-sync-0", "tidemark-41-sync-1", "tidemark-41-sync-2"),
                     threads.stream()
-                            .filter(name -> !name.contains("coordination"))
+                            .filter(name -> !name.contains("coordination") && !name.matches(".*-sync-\\d-\\d+"))
                             .collect(Collectors.toSet()));
             CompletableFuture<Long> last = CompletableFuture.supplyAsync(() -> {
                 try (Client client = Client.connect(broker.address())) {

@@ -22,6 +22,13 @@ final class Leftovers {
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
+    /** Leaves out the further sync threads, which a lane has only while its fsyncs overlap. */
+    static Set<String> lastingThreads() {
+        Set<String> names = threads();
+        names.removeIf(name -> name.matches(".*-sync-\\d+-\\d+"));
+        return names;
+    }
+
     /** Returns the open files and mappings under a directory. */
     static Set<String> files(Path directory) {
         Set<String> found = new TreeSet<>();

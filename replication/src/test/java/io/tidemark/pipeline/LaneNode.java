@@ -21,6 +21,7 @@ import io.tidemark.pipeline.context.LaneLimits;
 import io.tidemark.pipeline.context.LaneService;
 import io.tidemark.pipeline.context.LeaseRule;
 import io.tidemark.pipeline.event.PartitionAssignment;
+import io.tidemark.pipeline.progress.SyncAgent;
 import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.pipeline.state.LogHandle;
 import io.tidemark.pipeline.state.PartitionGauge;
@@ -193,7 +194,22 @@ final class LaneNode {
 
     int step() {
         LaneAgent current = agent;
-        return current == null ? 0 : current.doWork() + (syncs ? current.sync().doWork() : 0);
+        return current == null ? 0 : current.doWork() + (syncs ? syncAgent(0).doWork() : 0);
+    }
+
+    /** Only the first agent is woken, unless a test allows more. */
+    SyncAgent syncAgent(int number) {
+        return agent().sync().agents().get(number);
+    }
+
+    /** Runs a sync agent until it is idle, and returns how many requests it has completed. */
+    long runSyncs(int number) {
+        SyncAgent sync = syncAgent(number);
+        long before = sync.replies();
+        while (sync.doWork() > 0) {
+            // Each request takes two cycles.
+        }
+        return sync.replies() - before;
     }
 
     Log log(PartitionId pid) {

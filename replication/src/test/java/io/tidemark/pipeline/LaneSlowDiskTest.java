@@ -76,8 +76,7 @@ class LaneSlowDiskTest extends LaneFixture {
             cluster.states.put(pid, cluster.state(pid).withUncleanLeader(follower.self()));
             follower.apply(pid, cluster.state(pid));
         });
-        assertEquals(1, follower.agent().sync().doWork());
-        assertEquals(0, follower.agent().sync().doWork());
+        assertEquals(1, follower.runSyncs(0));
         LaneClient producer = connect(2);
         partitions.forEach(pid -> producer.produce(pid, -1, ALL, "led"));
         cluster.run();

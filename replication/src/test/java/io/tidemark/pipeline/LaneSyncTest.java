@@ -139,11 +139,35 @@ class LaneSyncTest extends LaneFixture {
             client.produce(two, 0, ALL, "b" + i);
         }
         cluster.run();
-        assertEquals(2, cluster.node(1).agent().sync().doWork());
+        assertEquals(2, cluster.node(1).runSyncs(0));
         assertEquals(10, flushedOffset(1, one));
         assertEquals(10, flushedOffset(1, two));
-        assertEquals(0, cluster.node(1).agent().sync().doWork());
-        assertFalse(cluster.node(1).agent().sync().isAwaited());
+        assertFalse(cluster.node(1).syncAgent(0).isAwaited());
+    }
+
+    // The first agent has taken the older request, and its fsync does not return.
+    @Test
+    void shouldAcknowledgeOtherPartitionsWhileOneFsyncHangs() {
+        PartitionId hung = fsynced(0);
+        PartitionId other = fsynced(1);
+        LaneNode leader = cluster.node(1);
+        leader.syncs = false;
+        leader.agent().sync().wakeUp(number -> true);
+        long older = client.produce(hung, 0, ALL, "a");
+        cluster.run();
+        leader.syncAgent(0).doWork();
+        long newer = client.produce(other, 0, ALL, "b");
+        cluster.run();
+
+        assertEquals(1, leader.runSyncs(1));
+        cluster.run();
+
+        assertEquals(ErrorCode.NONE, client.reply(newer).code());
+        assertFalse(client.isReplied(older));
+        assertTrue(leader.syncAgent(0).isAwaited());
+        assertEquals(1, leader.runSyncs(0));
+        cluster.run();
+        assertEquals(ErrorCode.NONE, client.reply(older).code());
     }
 
     // Maintenance flushes the log while the follower is paused.

@@ -119,8 +119,11 @@ class ParkedFetchRaceTest {
                     () -> 0,
                     LaneNode.GROUPS,
                     BrokerSecurity.none()));
-            syncRunner = runner(lane.sync(), new BackoffIdleStrategy(0, 0, 1_000_000, 1_000_000));
-            lane.sync().wakeUp(() -> LockSupport.unpark(syncRunner.thread()));
+            syncRunner = runner(lane.sync().agents().get(0), new BackoffIdleStrategy(0, 0, 1_000_000, 1_000_000));
+            lane.sync().wakeUp(number -> {
+                LockSupport.unpark(syncRunner.thread());
+                return number == 0;
+            });
             laneRunner = runner(lane, new LaneIdle(lane));
             AgentRunner.startOnThread(syncRunner);
             AgentRunner.startOnThread(laneRunner);

@@ -18,7 +18,6 @@ import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.context.LaneCounters;
 import io.tidemark.pipeline.context.LaneFaults;
 import io.tidemark.pipeline.event.AcksCode;
-import io.tidemark.pipeline.event.EventType;
 import io.tidemark.pipeline.event.FetchReply;
 import io.tidemark.pipeline.event.HandoverRequest;
 import io.tidemark.pipeline.event.IsrOutcome;
@@ -86,9 +85,6 @@ public final class ProgressStage {
 
     public void onEvent(ReplicationEvent event, long eventNowNs) {
         nowNs = eventNowNs;
-        if (event.type() == EventType.FLUSHED) {
-            syncs.onReply();
-        }
         if (event.appendResult.hasEndedTruncation()) {
             onTruncationEnded(event);
         }

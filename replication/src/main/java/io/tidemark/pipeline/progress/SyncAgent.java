@@ -2,125 +2,84 @@ package io.tidemark.pipeline.progress;
 
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.NoDescriptorException;
-import io.tidemark.log.thread.BoundedQueue;
 import io.tidemark.log.thread.Runner;
-import io.tidemark.metrics.internal.LatencyRecorder;
 import io.tidemark.pipeline.ring.LaneProxy;
 import io.tidemark.pipeline.state.LanePartition;
 import io.tidemark.pipeline.state.Truncation;
-import java.util.LinkedList;
-import java.util.Queue;
-import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.Agent;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fsyncs one lane's logs in turn. Each fsync covers everything appended so far, so a slower disk yields larger group
- * commits.
+ * Runs requests from a lane's {@link SyncQueue}, one at a time, and completes each with an event in the lane's ring.
+ * An fsync covers everything that was appended to its log so far, so a slower disk yields larger group commits.
  *
- * <p>A request for a partition with a {@link Truncation} runs that instead. One reply of a new leader can cause
- * hundreds, so they take turns with the fsyncs for which acknowledgements wait. Each starts only after the lane
- * has handled the reply to the previous one, so a lane that changes many roles waits for at most one.
+ * <p>A request takes two duty cycles: one that runs it, and one that publishes its result and takes the next request.
+ * The simulator can therefore complete the fsyncs of different agents in any order, and crash between both steps.
  *
- * <p>Every {@link #offer} is completed by one event in the lane's ring. The agent pauses while the ring is full.
- *
- * <p><b>Threading:</b> {@link #doWork} blocks on the disk and needs its own thread. The lane's thread calls {@link
- * #offer} and {@link #wake}; any thread may call the methods for stall detection.
+ * <p><b>Threading:</b> {@link #doWork} blocks on the disk. Any thread may call the other methods.
  */
 public final class SyncAgent implements Agent {
-    /** Further requests wait in {@link SyncRequests}. */
-    static final int QUEUE_MAX = 1024;
-
-    private static final int FSYNCS_PER_CYCLE = 64;
-
-    /** About what a truncation takes itself, so that both kinds of work get half of the time. */
-    private static final int FSYNCS_PER_TRUNCATION = 8;
-
     private final String name;
+    private final int number;
+    private final SyncQueue queue;
     private final LaneProxy lane;
     private final NanoClock clock;
-    private final LatencyRecorder latency = new LatencyRecorder();
-    private final BoundedQueue<LanePartition> queue = new BoundedQueue<>(QUEUE_MAX);
-    /** Requests that found no free file descriptor. An ArrayDeque would lose them if it could not grow. */
-    @SuppressWarnings("JdkObsolete")
-    private final Queue<LanePartition> deferred = new LinkedList<>();
 
-    @SuppressWarnings("JdkObsolete")
-    private final Queue<LanePartition> truncating = new LinkedList<>();
-
-    private final AtomicLong requests = new AtomicLong();
-    private final AtomicLong replies = new AtomicLong();
-    private final AtomicLong handledReplies = new AtomicLong();
-    private volatile Runnable wakeUp = () -> {};
-    private @Nullable LanePartition unfinished;
-    private volatile @Nullable LanePartition completed;
-    private volatile boolean isRetrying;
-    private volatile boolean isWaitingForLane;
-    /** The number of the reply to the last truncation. */
-    private volatile long truncationReply;
+    /** The request that has yet to run. */
+    private @Nullable LanePartition taken;
+    /** The request whose result has yet to be published. */
+    private @Nullable LanePartition completed;
 
     private @Nullable Throwable failure;
+    private volatile long replies;
+    private volatile boolean isRetrying;
+    private volatile boolean isWaitingForLane;
 
-    public SyncAgent(String name, LaneProxy lane, NanoClock clock) {
+    SyncAgent(String name, int number, SyncQueue queue, LaneProxy lane, NanoClock clock) {
         this.name = name;
+        this.number = number;
+        this.queue = queue;
         this.lane = lane;
         this.clock = clock;
     }
 
-    /** Sets the thread-safe task that wakes this agent. Call before the agent runs. */
-    public void wakeUp(Runnable task) {
-        wakeUp = task;
-    }
-
     @Override
     public String roleName() {
-        return name;
-    }
-
-    /** Requests an fsync, or returns false if the queue is full. At most one per partition may be in flight. */
-    boolean offer(LanePartition partition) {
-        if (!queue.offer(partition)) {
-            return false;
-        }
-        // Single writer.
-        requests.lazySet(requests.getPlain() + 1);
-        return true;
+        return number == 0 ? name : name + "-" + number;
     }
 
     /** Returns the number of completed requests, for stall detection. */
     public long replies() {
-        return replies.get();
+        return replies;
     }
 
-    /** Returns whether a request is in flight, unless the agent itself waits for the lane. */
+    /** Returns whether the agent was woken and has not run out of work. Its thread must then keep calling it. */
+    public boolean isBusy() {
+        return queue.isBusy(number);
+    }
+
+    /** Returns whether the agent is busy, unless it waits for room in the lane's ring. */
     public boolean isAwaited() {
-        return requests.get() != replies.get() && completed == null && !isWaitingForLane;
+        return isBusy() && !isWaitingForLane;
     }
 
-    /** Returns whether a request waits for a file descriptor. */
+    /** Returns whether its request waits for a file descriptor. */
     public boolean isRetrying() {
         return isRetrying;
-    }
-
-    public LatencyRecorder latency() {
-        return latency;
-    }
-
-    void onReplyHandled() {
-        if (handledReplies.incrementAndGet() == truncationReply) {
-            wake();
-        }
-    }
-
-    void wake() {
-        wakeUp.run();
     }
 
     @Override
     public int doWork() {
         try {
-            return fsyncQueued();
+            if (taken != null) {
+                return run(taken) ? 1 : 0;
+            }
+            if (!isBusy() || !publishResult()) {
+                return 0;
+            }
+            taken = queue.take(number);
+            return 1;
         } catch (OutOfMemoryError shortage) {
             // An fsync can be repeated unless it has failed, and then the log reports that.
             Runner.pause();
@@ -128,85 +87,58 @@ public final class SyncAgent implements Agent {
         }
     }
 
-    private int fsyncQueued() {
-        int work = 0;
-        isRetrying = !deferred.isEmpty();
-        // Retries do not count as work, so that the thread idles between them.
-        if (unfinished != null) {
-            fsync(unfinished);
-        }
-        for (int left = deferred.size(); left > 0 && publishResult(); left--) {
-            fsync(deferred.remove());
-        }
-        while (publishResult() && work < (truncating.isEmpty() ? FSYNCS_PER_CYCLE : FSYNCS_PER_TRUNCATION)) {
-            LanePartition next = queue.poll();
-            if (next == null) {
-                break;
+    /** Returns false if the request must be repeated. */
+    private boolean run(LanePartition partition) {
+        if (queue.isTruncating(partition)) {
+            // A change of the role may have ended it.
+            Truncation truncation = partition.append.truncation();
+            if (truncation != null) {
+                truncation.run();
             }
-            work += next.append.truncation() == null ? 1 : 0;
-            fsync(next);
-        }
-        isWaitingForLane = handledReplies.get() < truncationReply;
-        if (publishResult() && !truncating.isEmpty() && !isWaitingForLane) {
-            truncate(truncating.remove());
-            publishResult();
-            work++;
-        }
-        return work;
-    }
-
-    private void truncate(LanePartition partition) {
-        // A change of the role may have ended it.
-        Truncation truncation = partition.append.truncation();
-        if (truncation != null) {
-            truncation.run();
-            truncationReply = replies.get() + 1;
+            queue.endTruncation();
+        } else {
+            isRetrying = !fsync(partition);
+            if (isRetrying) {
+                return false;
+            }
         }
         completed = partition;
+        taken = null;
+        return true;
     }
 
-    private void fsync(LanePartition partition) {
-        unfinished = partition;
-        failure = null;
-        isWaitingForLane = false;
-        if (partition.append.truncation() != null) {
-            truncating.add(partition);
-            unfinished = null;
-            return;
-        }
+    /** Returns false if it has found no free file descriptor. */
+    private boolean fsync(LanePartition partition) {
         try {
             boolean isDirty = partition.log.flushedOffset() < partition.log.logEndOffset();
             long startNs = clock.nanoTime();
             partition.log.flush();
             if (isDirty) {
-                latency.record(clock.nanoTime() - startNs);
+                queue.recordFsync(clock.nanoTime() - startNs);
             }
         } catch (StorageException | IllegalStateException | InternalError e) {
             if (NoDescriptorException.explains(e) && !partition.log.isFailed()) {
-                deferred.add(partition);
-                unfinished = null;
-                return;
+                return false;
             }
             // The log failed, was closed, or hit a mapped-memory fault, so nothing may be acknowledged.
             failure = e;
         }
-        completed = partition;
-        unfinished = null;
+        return true;
     }
 
     /** Returns false if the lane's ring is full. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Single writer.
     private boolean publishResult() {
-        LanePartition partition = completed;
-        if (partition == null) {
+        if (completed == null) {
             return true;
         }
-        if (!lane.flushed(partition, failure)) {
+        isWaitingForLane = !lane.flushed(completed, failure);
+        if (isWaitingForLane) {
             return false;
         }
         completed = null;
         failure = null;
-        // Single writer.
-        replies.lazySet(replies.getPlain() + 1);
+        replies++;
         return true;
     }
 }

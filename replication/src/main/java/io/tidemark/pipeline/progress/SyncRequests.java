@@ -4,33 +4,37 @@ import io.tidemark.pipeline.state.LanePartition;
 import java.util.ArrayDeque;
 
 /**
- * Buffers fsync requests until the end of a batch, or until the {@link SyncAgent} has room. Each completed fsync starts
- * a batch, which sends more. Owned by the progress stage.
+ * Buffers requests until the end of a batch, or until the {@link SyncQueue} has room. Each completed request starts a
+ * batch, which sends more. Owned by the progress stage.
+ *
+ * <p>One reply of a new leader can cause hundreds of truncations. They are sent one at a time, so that they leave the
+ * disk to the fsyncs for which acknowledgements wait, and so that a batch that changes many roles waits for at most one.
  */
 public final class SyncRequests {
-    private final SyncAgent agent;
-    private final ArrayDeque<LanePartition> waiting = new ArrayDeque<>();
+    private final SyncQueue queue;
+    private final ArrayDeque<LanePartition> fsyncs = new ArrayDeque<>();
+    private final ArrayDeque<LanePartition> truncations = new ArrayDeque<>();
 
-    public SyncRequests(SyncAgent agent) {
-        this.agent = agent;
+    public SyncRequests(SyncQueue queue) {
+        this.queue = queue;
     }
 
     void add(LanePartition partition) {
-        waiting.addLast(partition);
-    }
-
-    void onReply() {
-        agent.onReplyHandled();
+        (partition.followed.isTruncating() ? truncations : fsyncs).addLast(partition);
     }
 
     void send() {
-        boolean sent = false;
-        while (!waiting.isEmpty() && agent.offer(waiting.getFirst())) {
-            waiting.removeFirst();
-            sent = true;
+        boolean isSent = false;
+        if (!truncations.isEmpty() && queue.offerTruncation(truncations.getFirst())) {
+            truncations.removeFirst();
+            isSent = true;
         }
-        if (sent) {
-            agent.wake();
+        while (!fsyncs.isEmpty() && queue.offer(fsyncs.getFirst())) {
+            fsyncs.removeFirst();
+            isSent = true;
+        }
+        if (isSent) {
+            queue.wakeNext();
         }
     }
 }

@@ -5,7 +5,7 @@ import io.tidemark.log.StorageException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A follower's truncation, which the sync agent runs so that the lane does not wait for its fsyncs. Meanwhile the
+ * A follower's truncation, which a sync agent runs so that the lane does not wait for its fsyncs. Meanwhile the
  * partition does not fetch, and the lane does not write its log. A change of the role first calls {@link #stop}.
  * Thread-safe; the monitor is held while the log changes.
  */

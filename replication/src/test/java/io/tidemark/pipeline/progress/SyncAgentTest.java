@@ -14,11 +14,15 @@ import io.tidemark.pipeline.state.LanePartition;
 import io.tidemark.pipeline.state.LogHandle;
 import io.tidemark.pipeline.state.PartitionGauge;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SyncAgentTest {
     private Log log;
@@ -33,32 +37,77 @@ class SyncAgentTest {
         log.close();
     }
 
-    @Test
-    void shouldFsyncMoreLogsThanTheAgentHasRoomFor() {
-        LaneProxy unpolled = new LaneProxy(new LaneRing(8, new LaneWaker()));
-        SyncAgent agent = new SyncAgent("sync", unpolled, () -> 0);
-        PartitionId pid = new PartitionId(new UUID(1, 1), 0);
+    private SyncQueue queue(int ringSize) {
+        return new SyncQueue("sync", new LaneProxy(new LaneRing(ringSize, new LaneWaker())), () -> 0);
+    }
 
+    private LanePartition partition() {
         LogHandle handle = new LogHandle(log, new ProducerTable(), -1, new PartitionGauge());
-        LanePartition partition = new LanePartition(pid, handle);
-        for (int i = 0; i < SyncAgent.QUEUE_MAX; i++) {
-            assertTrue(agent.offer(partition), "offer " + i);
+        return new LanePartition(new PartitionId(new UUID(1, 1), 0), handle);
+    }
+
+    private static void runUntilIdle(SyncAgent agent) {
+        while (agent.doWork() > 0) {
+            // Each request takes two cycles.
         }
-        SyncRequests requests = new SyncRequests(agent);
-        requests.add(partition);
+    }
+
+    @Test
+    void shouldFsyncMoreLogsThanTheQueueHasRoomFor() {
+        SyncQueue queue = queue(8);
+        SyncAgent agent = queue.agents().get(0);
+        LanePartition partition = partition();
+        SyncRequests requests = new SyncRequests(queue);
+        for (int i = 0; i <= SyncQueue.QUEUE_MAX; i++) {
+            requests.add(partition);
+        }
         requests.send();
-        assertFalse(agent.offer(partition));
+        assertFalse(queue.offer(partition));
         assertTrue(agent.isAwaited());
         // Eight results fill the ring, a ninth waits, and the agent pauses.
-        assertEquals(9, agent.doWork());
-        assertEquals(0, agent.doWork());
+        runUntilIdle(agent);
         // The watchdog sees the progress, and does not blame the disk while the agent waits for the lane.
         assertEquals(8, agent.replies());
         assertFalse(agent.isAwaited());
         requests.send();
         for (int i = 0; i < 8; i++) {
-            assertTrue(agent.offer(partition), "offer " + i);
+            assertTrue(queue.offer(partition), "offer " + i);
         }
-        assertFalse(agent.offer(partition));
+        assertFalse(queue.offer(partition));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 5, SyncQueue.AGENTS, SyncQueue.AGENTS + 1})
+    void shouldWakeOneAgentForEachRequestUpToTheLimit(int count) {
+        SyncQueue queue = queue(64);
+        List<SyncAgent> woken = new ArrayList<>();
+        queue.wakeUp(number -> woken.add(queue.agents().get(number)));
+        SyncRequests requests = new SyncRequests(queue);
+        for (int i = 0; i < count; i++) {
+            requests.add(partition());
+        }
+        requests.send();
+        for (int i = 0; i < woken.size(); i++) {
+            woken.get(i).doWork();
+        }
+        assertEquals(queue.agents().subList(0, Math.min(count, SyncQueue.AGENTS)), woken);
+
+        List.copyOf(woken).forEach(SyncAgentTest::runUntilIdle);
+        assertEquals(count, woken.stream().mapToLong(SyncAgent::replies).sum());
+        assertTrue(queue.agents().stream().noneMatch(SyncAgent::isBusy));
+    }
+
+    @Test
+    void shouldLeaveAllRequestsToTheFirstAgentIfNoOtherGetsAThread() {
+        SyncQueue queue = queue(64);
+        queue.wakeUp(number -> number == 0);
+        SyncRequests requests = new SyncRequests(queue);
+        for (int i = 0; i < 5; i++) {
+            requests.add(partition());
+        }
+        requests.send();
+        runUntilIdle(queue.agents().get(0));
+        assertEquals(5, queue.agents().get(0).replies());
+        assertTrue(queue.agents().stream().noneMatch(SyncAgent::isBusy));
     }
 }

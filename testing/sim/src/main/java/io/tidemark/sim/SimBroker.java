@@ -128,6 +128,7 @@ final class SimBroker {
         private final int failuresBefore = disk.failures();
         private int failuresSeen = failuresBefore;
         private boolean isClosing;
+        private long forcesStalledUntilNs = world.scheduler().nowNs();
 
         private BrokerProcess(BrokerConfig config) {
             super(cluster.world(), SimBroker.this.machine, "b" + id + "#" + ++starts);
@@ -178,7 +179,10 @@ final class SimBroker {
         }
 
         private void startLane(LaneAgent agent) {
-            SimFlushes.startSync(this, agent.sync(), () -> parkCurrent(MAINTENANCE_PARK_NS), syncAgents::add);
+            SimFlushes.startSync(this, agent.sync(), () -> parkCurrent(MAINTENANCE_PARK_NS), sync -> {
+                syncAgents.add(sync);
+                sync.stall(forcesStalledUntilNs - world.scheduler().nowNs());
+            });
             LaneIdle idle = new LaneIdle(agent);
             SimAgent lane = add(agent, () -> idle.idle(0));
             laneAgents.add(lane);
@@ -201,6 +205,7 @@ final class SimBroker {
         }
 
         void stallForces(long forNs) {
+            forcesStalledUntilNs = world.scheduler().nowNs() + forNs;
             syncAgents.forEach(sync -> sync.stall(forNs));
         }
 

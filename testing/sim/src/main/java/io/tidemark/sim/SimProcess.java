@@ -6,6 +6,7 @@ import io.tidemark.transport.Frame;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.agrona.concurrent.Agent;
 import org.jspecify.annotations.Nullable;
 
@@ -161,6 +162,9 @@ class SimProcess {
     /** One agent of the process. */
     final class SimAgent {
         final Agent agent;
+        /** Adds to the delay of each step. */
+        LongSupplier lateNs = () -> 0;
+
         private final Runnable park;
         private long plannedNs = Long.MAX_VALUE;
         private long parkNs;
@@ -202,7 +206,7 @@ class SimProcess {
         }
 
         void wake() {
-            plan(world.stepDelayNs(machine));
+            plan(world.stepDelayNs(machine) + lateNs.getAsLong());
         }
 
         private void plan(long delayNs) {

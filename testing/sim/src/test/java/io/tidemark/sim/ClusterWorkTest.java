@@ -12,6 +12,7 @@ import io.tidemark.client.ProducerConfig;
 import io.tidemark.log.io.CountingFileSystem;
 import io.tidemark.log.io.Work;
 import io.tidemark.pipeline.LaneAgent;
+import io.tidemark.pipeline.progress.SyncAgent;
 import io.tidemark.transport.local.LocalLane;
 import io.tidemark.transport.local.LocalMessage;
 import io.tidemark.transport.local.LocalTransport;
@@ -148,10 +149,12 @@ final class ClusterWorkTest {
         Map<LaneAgent, Long> fsyncs = new LinkedHashMap<>();
         cluster.brokers().forEach(broker -> fsyncs.put(laneOf(broker), 0L));
         cluster.checkEachStepBy(() -> fsyncs.replaceAll((lane, before) -> {
-            if (lane.sync().replies() > before) {
+            long replies =
+                    lane.sync().agents().stream().mapToLong(SyncAgent::replies).sum();
+            if (replies > before) {
                 lane.proxy().wakeUp();
             }
-            return lane.sync().replies();
+            return replies;
         }));
     }
 
