@@ -30,6 +30,7 @@ import picocli.CommandLine.Option;
         description = "Shows brokers and their releases, the controller, the members of an embedded ZooKeeper,"
                 + " and the partitions that need attention: offline, below their"
                 + " minimum of in-sync replicas, under-replicated, or being reassigned."
+                + " Names the topics that are not fsynced."
                 + " With --long, also each broker's disk space.")
 final class ClusterDescribeCommand extends ClientCommand implements Callable<Integer> {
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(5);
@@ -74,6 +75,7 @@ final class ClusterDescribeCommand extends ClientCommand implements Callable<Int
                 ensemble.table(out());
                 releases.lines(out());
                 drained.forEach((broker, state) -> out().println(ClusterPrinter.name(state) + ": broker=" + broker));
+                ClusterPrinter.notFsynced(out(), report.notFsynced());
                 ClusterPrinter.problems(out(), health);
                 if (storage != null) {
                     out().println();

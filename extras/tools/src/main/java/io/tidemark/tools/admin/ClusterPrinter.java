@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterPrinter {
     private static final String BROKER = "%6s  %-24s %-12s %11s  %-8s %6s %9s %9s  %s%n";
     private static final String PARTITION = "%-16s %-24s %9s  %6s  %-12s %-12s %-10s %-10s%n";
+    private static final int TOPIC_NAMES_MAX = 20;
 
     private ClusterPrinter() {}
 
@@ -66,6 +67,16 @@ final class ClusterPrinter {
         }
         out.printf(PARTITION, "concern", "topic", "partition", "leader", "isr", "replicas", "adding", "removing");
         report.troubled().forEach((concern, places) -> places.forEach(place -> row(out, concern, place)));
+    }
+
+    static void notFsynced(PrintStream out, List<String> topics) {
+        if (!topics.isEmpty()) {
+            int shown = Math.min(topics.size(), TOPIC_NAMES_MAX);
+            out.println("not fsynced: topics=" + String.join(",", topics.subList(0, shown))
+                    + (shown < topics.size() ? " and " + (topics.size() - shown) + " more" : "")
+                    + "; a power failure can lose their latest records; to prevent that, run"
+                    + " 'tidemark topic alter --all --durability fsynced'");
+        }
     }
 
     static void problems(PrintStream out, ClusterHealth health) {
@@ -135,6 +146,11 @@ final class ClusterPrinter {
         json.writeArrayFieldStart("problems");
         for (String problem : health.texts()) {
             json.writeString(problem);
+        }
+        json.writeEndArray();
+        json.writeArrayFieldStart("notFsynced");
+        for (String topic : report.notFsynced()) {
+            json.writeString(topic);
         }
         json.writeEndArray();
         releases.write(json);

@@ -4,6 +4,7 @@ import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
 import io.tidemark.client.MoveOptions;
 import io.tidemark.client.MoveProgress;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.text.LogText;
@@ -11,9 +12,11 @@ import io.tidemark.text.Spelling;
 import io.tidemark.tools.cli.ClientCommand;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,11 +27,18 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "alter",
         description = "Changes the configuration or the replication factor of a topic, without a restart.")
-final class TopicAlterCommand extends ClientCommand implements Runnable {
+final class TopicAlterCommand extends ClientCommand implements Callable<Integer> {
     private static final String MIN_ISR = "min.isr";
+    private static final String DURABILITY = "durability";
 
-    @Parameters(paramLabel = "NAME", description = "The name of the topic.")
+    @Parameters(paramLabel = "NAME", arity = "0..1", description = "The name of the topic.")
     private String name = "";
+
+    @Option(names = "--all", description = "Change the durability or min.isr of every topic, instead of naming one.")
+    private boolean isForAll;
+
+    @Option(names = "--durability", paramLabel = "KIND", description = "fsynced or replicated.")
+    private NewTopic.@Nullable Durability durability;
 
     @Option(
             names = "--config",
@@ -55,9 +65,34 @@ final class TopicAlterCommand extends ClientCommand implements Runnable {
     private boolean json;
 
     @Override
-    public void run() {
+    public Integer call() {
+        if (isForAll != name.isEmpty()) {
+            throw usageError("specify either the NAME of a topic or --all");
+        }
         Map<String, String> changes = new TreeMap<>(config);
         reset.stream().filter(this::isKnownOrWarn).forEach(setting -> changes.put(setting, ""));
+        if (durability != null && changes.put(DURABILITY, durability.name().toLowerCase(Locale.ROOT)) != null) {
+            throw usageError("the durability is given twice; use only --durability");
+        }
+        if (isForAll) {
+            return alterAll(changes);
+        }
+        alterOne(changes);
+        return 0;
+    }
+
+    /** Allows no other keys, because one wrong retention would delete the records of the whole cluster. */
+    private int alterAll(Map<String, String> changes) {
+        boolean hasOtherOptions = factor != null || move.isAnySet() || json;
+        if (hasOtherOptions || changes.isEmpty() || !Set.of(DURABILITY, MIN_ISR).containsAll(changes.keySet())) {
+            throw usageError("--all takes only --durability and --config min.isr=N, and needs one of them");
+        }
+        try (Client client = cluster.connect()) {
+            return new AllTopics(client.admin(), out(), err()).alter(changes) ? 0 : 1;
+        }
+    }
+
+    private void alterOne(Map<String, String> changes) {
         if (factor != null) {
             if (!changes.isEmpty() && (move.isDryRun() || !changes.keySet().equals(Set.of(MIN_ISR)))) {
                 throw usageError("with --replication-factor, only min.isr can be set, and not in a dry run");
@@ -65,7 +100,7 @@ final class TopicAlterCommand extends ClientCommand implements Runnable {
             setFactor(factor, changes);
             return;
         }
-        if (config.isEmpty() && reset.isEmpty()) {
+        if (changes.isEmpty() && reset.isEmpty()) {
             throw usageError("nothing to change: specify --config or --reset, or --replication-factor");
         }
         if (move.isAnySet()) {
@@ -93,7 +128,7 @@ final class TopicAlterCommand extends ClientCommand implements Runnable {
 
     private boolean isKnownOrWarn(String setting) {
         String key = setting.strip();
-        boolean isKnown = key.equals(MIN_ISR) || key.equals("durability") || TopicConfig.NAMES.contains(key);
+        boolean isKnown = key.equals(MIN_ISR) || key.equals(DURABILITY) || TopicConfig.NAMES.contains(key);
         if (!isKnown) {
             err().println("warning: an unknown setting is not reset: setting=" + LogText.escape(key)
                     + Spelling.suggestion(key, TopicConfig.NAMES));

@@ -2,6 +2,7 @@ package io.tidemark.client.internal.admin;
 
 import io.tidemark.client.Admin;
 import io.tidemark.client.ClusterDescription;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.TreeSet;
  * @param brokers the ids of the live brokers, and of those that are down and have replicas
  * @param shares leadership counts by live broker id
  * @param troubled the partitions with each concern; a partition may have several
+ * @param notFsynced the sorted names of the topics in which a power failure can lose acknowledged records
  */
 public record ClusterReport(
         ClusterDescription cluster,
@@ -26,7 +28,8 @@ public record ClusterReport(
         int partitions,
         SortedSet<Integer> brokers,
         Map<Integer, Share> shares,
-        Map<Concern, List<Place>> troubled) {
+        Map<Concern, List<Place>> troubled,
+        List<String> notFsynced) {
     /** Why a partition needs attention. */
     public enum Concern {
         /** The partition has no live leader. */
@@ -110,7 +113,16 @@ public record ClusterReport(
                 count,
                 Collections.unmodifiableSortedSet(brokers),
                 Collections.unmodifiableMap(shares),
-                Collections.unmodifiableMap(troubled));
+                Collections.unmodifiableMap(troubled),
+                topics.stream()
+                        .filter(topic -> !isFsynced(topic))
+                        .map(TopicDescription::name)
+                        .sorted()
+                        .toList());
+    }
+
+    private static boolean isFsynced(TopicDescription topic) {
+        return topic.partitions().stream().allMatch(partition -> partition.durability() == NewTopic.Durability.FSYNCED);
     }
 
     /** Returns zero counts for a broker that is not live. */
