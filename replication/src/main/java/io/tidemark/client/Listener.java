@@ -187,9 +187,10 @@ public interface Listener extends AutoCloseable {
          * Sends a record to this topic as a {@link DeadLetter} after its last attempt, or at once if it cannot be
          * decoded. The listener creates the topic when it first needs it. By default no record is ever skipped.
          *
-         * <p>A new topic has one partition, the default replicas, the durability of the listener's topic,
+         * <p>A new topic has one partition, the default replicas, {@code durability=fsynced},
          * {@code cleanup.policy=none} and the highest size limit. An existing topic keeps its settings, including its
-         * retention. If a dead letter is too large for it, the listener raises its {@code max.message.bytes} and logs
+         * retention, but is made fsynced if it has that limit, which marks it as a listener's own.
+         * If a dead letter is too large for it, the listener raises its {@code max.message.bytes} and logs
          * that. The text of the error has at most 2,000 characters.
          *
          * <p>A record that kills the process also becomes a dead letter, after at least two crashes at that record.
@@ -202,8 +203,8 @@ public interface Listener extends AutoCloseable {
 
         /**
          * Commits each offset in one transaction with the record's dead letter, or with what its handler has passed
-         * to {@link Message#send}. Readers of committed records then see these exactly once. If all brokers can lose
-         * power together, that needs fsynced topics.
+         * to {@link Message#send}. Readers of committed records then see these exactly once. If an output topic is
+         * {@code replicated}, a power failure of all brokers can lose outputs whose offsets stay committed.
          *
          * <p>The listener commits at the end of each turn, and a turn keeps its worker while its sends wait. The
          * transactional ids start with the group and {@code -}, and are new for each member. The transaction of a

@@ -78,7 +78,7 @@ public final class ControllerCore {
         topics.onBrokers(brokers);
         image.topics().forEach(topics::known);
         image.forEachPartition((id, state) -> partitions.put(id, new Slot(id, state)));
-        topics.updateGroupsDurability();
+        topics.updateGroupsReplication();
         for (Slot slot : partitions.values()) {
             out.publish(slot.id, slot.known.state(), slot.known.version());
             decide(slot);
@@ -230,7 +230,7 @@ public final class ControllerCore {
         if (resigned) {
             return 0;
         }
-        topics.updateGroupsDurability().ifPresent(this::decideAllOf);
+        topics.updateGroupsReplication().ifPresent(this::decideAllOf);
         if (growthTargets.tick(nowNs)) {
             partitions.values().forEach(this::decide);
         }

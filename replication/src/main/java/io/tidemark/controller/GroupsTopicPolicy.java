@@ -42,7 +42,7 @@ public final class GroupsTopicPolicy {
                         GroupsTopic.PARTITIONS,
                         GrowthScope.REPLICAS,
                         minIsr,
-                        Durability.REPLICATED)
+                        Durability.FSYNCED)
                 .configured(CONFIG);
     }
 
@@ -66,9 +66,9 @@ public final class GroupsTopicPolicy {
                 : weakening(request, topics);
     }
 
-    /** Rejects a change that {@link GroupsDurability} would override. */
+    /** Rejects a change that {@link GroupsReplication} would override. */
     private static Optional<String> weakening(ControllerRequest request, TopicRequestHandler topics) {
-        GroupsDurability required = topics.groupsDurability();
+        GroupsReplication required = topics.groupsReplication();
         Optional<String> name = Optional.empty();
         if (request instanceof AlterTopic alter && isWeakening(alter.changes(), required)) {
             name = Optional.of(alter.topic()).filter(topic -> isInternal(topic, topics));
@@ -79,7 +79,7 @@ public final class GroupsTopicPolicy {
                     .findFirst();
         }
         return name.map(topic -> "committed offsets must be as durable as the fsynced topics: topic=" + topic
-                + " needs durability=fsynced, min.isr=" + required.minIsrOfGroups() + ", replicas="
+                + " needs min.isr=" + required.minIsrOfGroups() + ", replicas="
                 + required.replicas()
                 + "; change the fsynced topics first");
     }
@@ -90,19 +90,15 @@ public final class GroupsTopicPolicy {
     }
 
     /** A reset is allowed, also of Kafka's names, because it asks for no particular value. */
-    private static boolean isWeakening(Map<String, String> changes, GroupsDurability required) {
-        boolean dropsFsync = Durability.REPLICATED.name().equalsIgnoreCase(changes.get(AlterTopic.DURABILITY))
-                && !"".equals(changes.get(TopicConfig.FLUSH_MESSAGES));
+    private static boolean isWeakening(Map<String, String> changes, GroupsReplication required) {
         String minIsr = changes.getOrDefault(AlterTopic.MIN_ISR, "");
-        boolean lowersMinIsr =
-                minIsr.matches("[1-9][0-9]{0,4}") && Integer.parseInt(minIsr) < required.minIsrOfGroups();
-        return required.isFsynced() && (dropsFsync || lowersMinIsr);
+        return minIsr.matches("[1-9][0-9]{0,4}") && Integer.parseInt(minIsr) < required.minIsrOfGroups();
     }
 
     private static boolean isWeakening(PartitionChanges.Target target, TopicRequestHandler topics) {
         int wanted = target.brokers().size();
         return wanted > 0
-                && wanted < topics.groupsDurability().replicas()
+                && wanted < topics.groupsReplication().replicas()
                 && topics.statesOf(target).stream()
                         .anyMatch(state -> wanted < state.assignment().size());
     }

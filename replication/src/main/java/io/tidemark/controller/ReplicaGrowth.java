@@ -114,7 +114,8 @@ public final class ReplicaGrowth {
     private boolean lacksReplicas(TopicState topic, PartitionId id, PartitionState state) {
         return topic.lacksReplicas(id.partition(), state)
                 || (topic.isInternal()
-                        && state.assignment().size() < topics.groupsDurability().replicas());
+                        && state.assignment().size()
+                                < topics.groupsReplication().replicas());
     }
 
     private static boolean isBehind(PartitionState state, int broker) {

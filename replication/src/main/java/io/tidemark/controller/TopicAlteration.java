@@ -40,6 +40,10 @@ public final class TopicAlteration {
         int minIsr = minIsr(before, changes.get(AlterTopic.MIN_ISR), minIsrMax);
         String chosen = changes.get(AlterTopic.DURABILITY);
         Durability durability = chosen == null ? before.durability() : TopicCreation.durability(before.name(), chosen);
+        if (chosen != null && !durability.requiresFsync() && before.isAlwaysFsynced()) {
+            throw new IllegalArgumentException("offsets, transactions and retries are always fsynced: topic="
+                    + before.name() + ", durability=" + chosen + "; leave this topic's durability as it is");
+        }
         // Kafka's names must not describe a value that was replaced under Tidemark's.
         if (minIsr != before.minIsr()) {
             changes.putIfAbsent(TopicConfig.MIN_INSYNC_REPLICAS, "");

@@ -46,7 +46,7 @@ final class TopicRequestHandler {
     /** Changes that no client asked for have negative ids. */
     private long lastOwnRequestId;
 
-    private GroupsDurability groups = GroupsDurability.NONE;
+    private GroupsReplication groups = GroupsReplication.NONE;
     private boolean isGroupsOutdated;
 
     TopicRequestHandler(
@@ -79,7 +79,7 @@ final class TopicRequestHandler {
         isGroupsOutdated = true;
     }
 
-    GroupsDurability groupsDurability() {
+    GroupsReplication groupsReplication() {
         return groups;
     }
 
@@ -87,20 +87,20 @@ final class TopicRequestHandler {
      * Recomputes what fsynced topics require of the groups topic, and returns that topic if this has changed. Topics
      * that are being stored count too, so that the groups topic changes before a client can see them.
      */
-    Optional<TopicState> updateGroupsDurability() {
+    Optional<TopicState> updateGroupsReplication() {
         if (!isGroupsOutdated) {
             return Optional.empty();
         }
         isGroupsOutdated = false;
-        GroupsDurability before = groups;
+        GroupsReplication before = groups;
         groups = Stream.concat(
                         topics.values().stream(), inFlight.values().stream().map(TopicChange::topic))
-                .filter(topic -> topic.durability().requiresFsync() && !topic.isInternal())
-                .map(topic -> GroupsDurability.of(
+                .filter(topic -> topic.durabilityInEffect().requiresFsync() && !topic.isInternal())
+                .map(topic -> GroupsReplication.of(
                         topic,
                         statesOf(
                                 new PartitionChanges.Target(topic.name(), PartitionChanges.ALL_PARTITIONS, List.of()))))
-                .reduce(GroupsDurability.NONE, GroupsDurability::and);
+                .reduce(GroupsReplication.NONE, GroupsReplication::and);
         return groups.equals(before)
                 ? Optional.empty()
                 : topics.values().stream().filter(TopicState::isInternal).findFirst();
@@ -414,11 +414,18 @@ final class TopicRequestHandler {
         }
     }
 
-    /** Returns the topic with the settings in effect; see {@link GroupsDurability}. */
+    /** Returns the topic with the settings in effect; see {@link GroupsReplication}. */
     @Nullable
     TopicState find(UUID topicId) {
         TopicState topic = topicsById.get(topicId);
-        return topic == null ? null : groups.applyTo(topic);
+        return topic == null ? null : inEffect(topic);
+    }
+
+    private TopicState inEffect(TopicState stored) {
+        TopicState topic = stored.durability() == stored.durabilityInEffect()
+                ? stored
+                : stored.with(stored.minIsr(), stored.durabilityInEffect(), stored.config());
+        return topic.isInternal() ? groups.applyTo(topic) : topic;
     }
 
     void delete(long requestId, DeleteTopic request) {
@@ -490,7 +497,7 @@ final class TopicRequestHandler {
             int firstPartition,
             List<List<Integer>> assignment,
             Map<Integer, BrokerRegistration> brokers) {
-        TopicState inEffect = groups.applyTo(topic);
+        TopicState inEffect = inEffect(topic);
         List<PartitionState> initial = new ArrayList<>(assignment.size());
         for (List<Integer> replicas : assignment) {
             List<Replica> isr = new ArrayList<>(replicas.size());

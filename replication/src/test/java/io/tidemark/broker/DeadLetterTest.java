@@ -41,7 +41,7 @@ class DeadLetterTest extends ListenerCase {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void shouldKeepTheRecordAndAddItsOriginAndError(boolean isTransactional) {
-        client.admin().alterTopic("in", Map.of("durability", "fsynced"));
+        client.admin().alterTopic("in", Map.of("durability", "replicated"));
         send(1, "before");
         producer.send(IN.record("k", "bad").withPartition(1).withTimestamp(77).withHeader("h", new byte[] {1}))
                 .join();
@@ -64,6 +64,27 @@ class DeadLetterTest extends ListenerCase {
         TopicDescription dead = client.admin().describeTopic("dead");
         assertEquals("none", dead.settings().get("cleanup.policy"));
         assertEquals(NewTopic.Durability.FSYNCED, dead.partitions().get(0).durability());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, FSYNCED", "false, REPLICATED"})
+    void shouldFsyncAnExistingTopicOnlyIfAListenerHasCreatedIt(boolean isOwn, NewTopic.Durability expected) {
+        NewTopic.Builder dead = NewTopic.builder("dead")
+                .partitions(1)
+                .durability(NewTopic.Durability.REPLICATED)
+                .setting("cleanup.policy", "none");
+        if (isOwn) {
+            dead.setting("max.message.bytes", "15728640");
+        }
+        client.admin().createTopic(dead.build());
+        send(1, "bad");
+        listen(false).start(this::handle);
+        awaitCommitted(1, 1);
+
+        assertEquals(
+                expected,
+                client.admin().describeTopic("dead").partitions().get(0).durability());
+        assertEquals(List.of("bad"), values(read("dead")));
     }
 
     @Test

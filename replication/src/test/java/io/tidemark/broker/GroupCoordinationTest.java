@@ -180,7 +180,7 @@ class GroupCoordinationTest {
             assertRejected(() -> admin.alterTopic(name, Map.of("cleanup.policy", "delete")));
             assertRejected(() -> producer.send(name, new byte[1], new byte[1]).join());
 
-            admin.alterTopic(name, Map.of("durability", "FSYNCED"));
+            admin.alterTopic(name, Map.of("segment.ms", "60000"));
             admin.deleteTopic("__groups");
             assertEquals(offsets(1), ok(new GroupRequest.FetchOffsets("g")).offsets());
             ok(new GroupRequest.Commit("g", Membership.NONE, offsets(2)));

@@ -283,7 +283,7 @@ final class GroupPartition {
         if (unknown != null) {
             return unknown;
         }
-        String shortfall = CommitDurability.shortfall(
+        String shortfall = CommitReplication.shortfall(
                 request, replica.state(), context.image().get());
         return shortfall == null ? null : error(ErrorCode.COORDINATOR_NOT_AVAILABLE, shortfall);
     }

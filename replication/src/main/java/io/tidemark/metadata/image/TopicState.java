@@ -26,6 +26,9 @@ public record TopicState(
         int revision,
         TopicConfig config,
         GrowthScope growth) {
+    /** Ends the name of each topic in which a listener's failed records wait. */
+    public static final String RETRY_SUFFIX = ".tidemark-retry";
+
     public TopicState {
         if (partitions < 1 || replicationFactor < 1 || minIsr < 1 || revision < 0) {
             throw new IllegalArgumentException("invalid topic: name=" + name + ", partitions=" + partitions
@@ -134,6 +137,19 @@ public record TopicState(
         }
         return config.formatVersion() > other.config.formatVersion()
                 || (other.growth.equals(GrowthScope.NONE) && !growth.equals(GrowthScope.NONE));
+    }
+
+    /**
+     * Returns whether the topic has what other topics' records depend on: their offsets, transactions or retries. If a
+     * power failure kept the commit of a failed record but lost its retry, nobody would handle that record.
+     */
+    public boolean isAlwaysFsynced() {
+        return isInternal() || name.endsWith(RETRY_SUFFIX);
+    }
+
+    /** Differs from the stored durability where release 0.9 or earlier has created a topic that is always fsynced. */
+    public Durability durabilityInEffect() {
+        return isAlwaysFsynced() ? Durability.FSYNCED : durability;
     }
 
     /** Returns whether this is the topic that stores consumer groups. */

@@ -45,19 +45,10 @@ final class GroupScenariosTest {
     }
 
     @Test
-    @Setup(fsynced = true)
-    void shouldFsyncCommitsOnlyWhileATopicIsFsynced(Scenario scenario) {
+    void shouldFsyncCommitsAlthoughNoTopicIsFsynced(Scenario scenario) {
         ask(scenario, commit(scenario, Membership.NONE, 0));
-        for (int round = 1; round <= 3; round++) {
-            scenario.alter("durability", "REPLICATED");
-            scenario.await("commits without fsync", () -> !groupsState(scenario).fsynced());
-            ask(scenario, commit(scenario, Membership.NONE, round));
-            var altered = scenario.client.client().alterTopic(SimClient.TOPIC, Map.of("durability", "FSYNCED"));
-            scenario.stepUntil("the reply to the change", altered::isDone);
-            acknowledgeAndLosePower(scenario, commit(scenario, Membership.NONE, 10 + round));
-            demand("G-01", committed(scenario) == 10 + round, "the first commit after the change survives");
-            scenario.commit(1);
-        }
+        acknowledgeAndLosePower(scenario, commit(scenario, Membership.NONE, 1));
+        demand("G-01", committed(scenario) == 1, "the commit survives");
         demand("G-01", groupsState(scenario).lossEpoch() < 0, "no loss is declared");
     }
 

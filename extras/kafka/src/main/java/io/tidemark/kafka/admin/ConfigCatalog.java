@@ -241,7 +241,7 @@ public final class ConfigCatalog {
                 Integer.toString(minIsr),
                 minIsr == Math.min(defaults.minIsr(), replicas) ? DEFAULT_SOURCE : TOPIC_SOURCE);
         // As an override, the value would be a difference for tools that manage topics, which no reset removes.
-        boolean isFsynced = topic.durability().requiresFsync() || topic.isInternal();
+        boolean isFsynced = topic.durabilityInEffect().requiresFsync();
         put(entries, TopicConfig.FLUSH_MESSAGES, isFsynced ? "1" : KafkaTopicSettings.UNLIMITED, DEFAULT_SOURCE);
         TopicConfig config = TopicLogConfig.overrides(log, topic);
         config.number(TopicConfig.TIMESTAMP_DIFFERENCE_MAX_MS).ifPresent(ms -> {

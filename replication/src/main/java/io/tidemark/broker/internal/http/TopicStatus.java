@@ -6,7 +6,6 @@ import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metadata.image.TopicState;
 import io.tidemark.metadata.image.VersionedState;
 import io.tidemark.metrics.internal.Traffic;
-import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import java.io.IOException;
@@ -48,12 +47,7 @@ record TopicStatus(TopicSettings settings, Map<PartitionId, Long> sizes, Map<UUI
                 .filter(known -> topic.isInternal())
                 .map(VersionedState::state);
         json.writeNumberField("minIsr", raised.map(PartitionState::minIsr).orElse(topic.minIsr()));
-        json.writeStringField(
-                "durability",
-                raised.map(PartitionState::durability)
-                        .filter(Durability.FSYNCED::equals)
-                        .orElse(topic.durability())
-                        .name());
+        json.writeStringField("durability", topic.durabilityInEffect().name());
         Json.strings(json, "settings", settings.of(topic));
         Json.values(json, "unusedSettings", settings.unusedBy(topic));
         Traffic.Counts counts = traffic.getOrDefault(topic.topicId(), Traffic.Counts.NONE);

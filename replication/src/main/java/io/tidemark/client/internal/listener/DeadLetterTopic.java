@@ -1,11 +1,13 @@
 package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.Admin;
+import io.tidemark.client.AuthorizationException;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.DeadLetter;
 import io.tidemark.client.Listener;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.agent.BatchLimit;
@@ -14,6 +16,8 @@ import io.tidemark.log.RecordHeaders;
 import io.tidemark.wire.ErrorCode;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,6 +27,8 @@ final class DeadLetterTopic {
     private static final String SIZE_LIMIT = "max.message.bytes";
     private static final int ERROR_LENGTH_MAX = 2000;
     private static final int CAUSES_MAX = 5;
+    private static final int CHECKS_MAX = 100;
+    private static final long CHECK_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** Covers the header of a batch, and the longest origin and error. */
     private static final int MARGIN_BYTES = 16 * 1024;
@@ -48,7 +54,8 @@ final class DeadLetterTopic {
         final ConsumedRecord record = history.original();
         final String name = Objects.requireNonNull(settings.deadLetters());
         if (partitions == 0 || retry.outages() > 0) {
-            final TopicDescription topic = describeOrCreate(name, record);
+            final TopicDescription topic = describeOrCreate(name);
+            ensureFsynced(topic);
             if (Outputs.hasReason(retry.error(), ErrorCode.BATCH_TOO_LARGE) && retry.outages() > 0) {
                 raiseLimit(topic, RecordSizes.of(record) + MARGIN_BYTES);
             }
@@ -90,21 +97,63 @@ final class DeadLetterTopic {
     }
 
     /** Looks first, so that a listener needs the right to create the topic only if it is missing. */
-    private TopicDescription describeOrCreate(String name, ConsumedRecord record) {
+    private TopicDescription describeOrCreate(String name) {
         try {
             return admin.describeTopic(name);
         } catch (UnknownTopicException missing) {
-            admin.createTopic(
-                    forCopies(admin, name, record.topic()).partitions(1).build());
+            admin.createTopic(forCopies(name).partitions(1).build());
             return admin.describeTopic(name);
         }
     }
 
+    /**
+     * Up to release 0.9, a listener gave this topic the durability of its own. The size limit tells it from a topic of
+     * the user's, which keeps its durability. So does one that the listener may not alter, as it cannot have created it.
+     */
+    private void ensureFsynced(TopicDescription topic) {
+        if (isFsynced(topic)
+                || !SETTINGS.get(SIZE_LIMIT).equals(topic.settings().get(SIZE_LIMIT))) {
+            return;
+        }
+        try {
+            admin.alterTopic(topic.name(), Map.of("durability", "fsynced"));
+        } catch (AuthorizationException denied) {
+            LOG.warn(
+                    "the listener may not make its dead letter topic fsynced, so a power failure can lose dead letters:"
+                            + " {}, deadLetters={}; set durability=fsynced on that topic",
+                    settings.describe(),
+                    topic.name());
+            return;
+        } catch (TidemarkException e) {
+            // Another member may have been first.
+            if (e.reason() != ErrorCode.NO_CHANGE) {
+                throw e;
+            }
+        }
+        awaitFsynced(topic.name());
+    }
+
+    /** The leaders hear of the change after the reply. A failure makes the listener try the dead letter again. */
+    private void awaitFsynced(String name) {
+        for (int checks = 1; !isFsynced(admin.describeTopic(name)); checks++) {
+            if (checks == CHECKS_MAX) {
+                throw new TidemarkException(
+                        ErrorCode.NOT_ENOUGH_REPLICAS,
+                        "the dead letter topic is not fsynced yet: topic=" + name + "; start its brokers",
+                        null);
+            }
+            LockSupport.parkNanos(CHECK_PAUSE_NS);
+        }
+    }
+
+    private static boolean isFsynced(TopicDescription topic) {
+        return topic.partitions().stream().allMatch(partition -> partition.durability() == NewTopic.Durability.FSYNCED);
+    }
+
     /** Describes a topic for copies of the records of another. */
-    static NewTopic.Builder forCopies(Admin admin, String name, String source) {
-        final NewTopic.Builder topic = NewTopic.builder(name)
-                .durability(admin.describeTopic(source).partitions().get(0).durability())
-                .ifNotExists();
+    static NewTopic.Builder forCopies(String name) {
+        final NewTopic.Builder topic =
+                NewTopic.builder(name).durability(NewTopic.Durability.FSYNCED).ifNotExists();
         SETTINGS.forEach(topic::setting);
         return topic;
     }

@@ -162,7 +162,7 @@ final class RetryTopic {
     private void prepare() {
         final int partitions = settings.delaysMs().size();
         if (!isReady && partitions > 0 && !admin.listTopics().contains(name)) {
-            admin.createTopic(DeadLetterTopic.forCopies(admin, name, settings.topic())
+            admin.createTopic(DeadLetterTopic.forCopies(name)
                     .partitions(partitions)
                     // Deleting records frees only whole segments.
                     .setting("segment.bytes", Integer.toString(64 << 20))

@@ -5,12 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.client.IncrementalRebalanceListener;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.RecordsLostException;
+import io.tidemark.metadata.image.TopicState;
 import java.util.UUID;
 
 /** The names of the topics in which failed records wait. Stored records depend on them, so they must not change. */
 public final class RetryTopics {
     /** Applications have their own topics that end in ".retry", which a listener must not read or trim. */
-    private static final String SUFFIX = ".tidemark-retry";
+    private static final String SUFFIX = TopicState.RETRY_SUFFIX;
 
     private static final int READABLE_LENGTH_MAX = 190;
 

@@ -2,7 +2,6 @@ package io.tidemark.coordinator.service;
 
 import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metadata.image.TopicState;
-import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.GroupOffset;
@@ -12,12 +11,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a coordinator from acknowledging a change to the offsets of a fsynced topic while its own partition is less
- * durable than that topic, as it is until the controller has adapted it.
+ * Keeps a coordinator from acknowledging a change to the offsets of a fsynced topic while its own partition has fewer
+ * replicas in sync than that topic requires.
  */
-final class CommitDurability {
+final class CommitReplication {
 
-    private CommitDurability() {}
+    private CommitReplication() {}
 
     /** Returns why the request cannot be acknowledged under this state of the coordinator's partition, or null. */
     static @Nullable String shortfall(GroupRequest request, PartitionState own, ClusterImage image) {
@@ -30,24 +29,16 @@ final class CommitDurability {
         if (request instanceof GroupRequest.DeleteOffsets delete) {
             return shortfall(delete.offsets(), own, image);
         }
-        if (request instanceof GroupRequest.Delete && own.durability() != Durability.FSYNCED) {
-            return image.topics().stream()
-                    .filter(CommitDurability::isFsynced)
-                    .findFirst()
-                    .map(CommitDurability::notFsynced)
-                    .orElse(null);
-        }
         return null;
     }
 
     private static @Nullable String shortfall(List<GroupOffset> offsets, PartitionState own, ClusterImage image) {
         for (GroupOffset offset : offsets) {
             TopicState topic = image.topic(offset.topicId()).orElse(null);
-            if (topic == null || !isFsynced(topic)) {
+            if (topic == null
+                    || topic.isInternal()
+                    || !topic.durabilityInEffect().requiresFsync()) {
                 continue;
-            }
-            if (own.durability() != Durability.FSYNCED) {
-                return notFsynced(topic);
             }
             int replicas = replicas(topic, offset.partition(), image);
             int minIsr = Math.min(topic.minIsrOf(replicas), replicas);
@@ -58,15 +49,6 @@ final class CommitDurability {
             }
         }
         return null;
-    }
-
-    private static boolean isFsynced(TopicState topic) {
-        return topic.durability().requiresFsync() && !topic.isInternal();
-    }
-
-    private static String notFsynced(TopicState topic) {
-        return "the groups topic is not fsynced yet, as the offsets of a fsynced topic require (topic=" + topic.name()
-                + ")";
     }
 
     private static int replicas(TopicState topic, int partition, ClusterImage image) {

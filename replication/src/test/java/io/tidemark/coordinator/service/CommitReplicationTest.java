@@ -17,32 +17,29 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class CommitDurabilityTest {
+class CommitReplicationTest {
     private static final TopicState STRICT = new TopicState("strict", new UUID(1, 1), 1, 3, 3, Durability.FSYNCED);
     private static final TopicState PLAIN = new TopicState("plain", new UUID(1, 2), 1, 3, 3, Durability.REPLICATED);
 
     @Test
-    void shouldDelayChangesToOffsetsOfAFsyncedTopicUntilThePartitionIsFsynced() {
-        for (GroupRequest request : List.of(
-                commit(STRICT, 0),
-                new GroupRequest.DeleteOffsets("g", offsets(STRICT, 0)),
-                new GroupRequest.Delete("g"))) {
-            assertNotNull(CommitDurability.shortfall(request, state(Durability.REPLICATED, 3), image()));
-            assertNotNull(CommitDurability.shortfall(request, state(Durability.FSYNCING, 3), image()));
-            assertNull(CommitDurability.shortfall(request, state(Durability.FSYNCED, 3), image()));
+    void shouldDelayChangesToOffsetsUntilEnoughReplicasAreInSync() {
+        for (GroupRequest request :
+                List.of(commit(STRICT, 0), new GroupRequest.DeleteOffsets("g", offsets(STRICT, 0)))) {
+            assertNotNull(CommitReplication.shortfall(request, state(Durability.FSYNCED, 2), image()));
+            assertNull(CommitReplication.shortfall(request, state(Durability.FSYNCED, 3), image()));
         }
     }
 
     @Test
     void shouldRequireTheMinIsrOfTheCommittedTopicOnly() {
-        assertNotNull(CommitDurability.shortfall(commit(STRICT, 0), state(Durability.FSYNCED, 2), image()));
-        assertNull(CommitDurability.shortfall(commit(PLAIN, 0), state(Durability.REPLICATED, 2), image()));
+        assertNotNull(CommitReplication.shortfall(commit(STRICT, 0), state(Durability.FSYNCED, 2), image()));
+        assertNull(CommitReplication.shortfall(commit(PLAIN, 0), state(Durability.REPLICATED, 2), image()));
     }
 
     @Test
     void shouldAcceptPartitionsThatDoNotExist() {
-        assertNull(CommitDurability.shortfall(commit(STRICT, -1), state(Durability.FSYNCED, 2), image()));
-        assertNull(CommitDurability.shortfall(commit(STRICT, 1), state(Durability.FSYNCED, 2), image()));
+        assertNull(CommitReplication.shortfall(commit(STRICT, -1), state(Durability.FSYNCED, 2), image()));
+        assertNull(CommitReplication.shortfall(commit(STRICT, 1), state(Durability.FSYNCED, 2), image()));
     }
 
     private static GroupRequest commit(TopicState topic, int partition) {

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** How the controller adapts the groups topic, whose own min ISR is 1, to fsynced topics on five brokers. */
-class GroupsDurabilityTest {
+class GroupsReplicationTest {
+    private static final String RETRIES = "t.g.tidemark-retry";
     private static final StateVersion VERSION = new StateVersion(1, 1, 1);
     private static final Map<Integer, BrokerRegistration> BROKERS = Fixtures.brokers(IntStream.rangeClosed(1, 5)
             .mapToObj(id -> Fixtures.broker(id, 1, 1))
@@ -47,21 +48,21 @@ class GroupsDurabilityTest {
     }
 
     @Test
-    void shouldFsyncOnlyWhileAFsyncedTopicExists() {
+    void shouldRaiseTheMinIsrOnlyWhileAFsyncedTopicExists() {
         done(new CreateGroupsTopic(1));
         done(TopicRequests.create("plain", 1, 5, 4, Durability.REPLICATED));
-        assertGroups(Durability.REPLICATED, 3, 1);
+        assertGroups(3, 1);
         done(TopicRequests.create("t", 1, 3, 2, Durability.FSYNCED));
-        assertGroups(Durability.FSYNCING, 3, 2);
+        assertGroups(3, 2);
         done(new DeleteTopic("t", Optional.empty()));
-        assertGroups(Durability.REPLICATED, 3, 1);
+        assertGroups(3, 1);
     }
 
     @Test
-    void shouldCreateTheGroupsTopicFsynced() {
+    void shouldCreateTheGroupsTopicWithTheRaisedMinIsr() {
         done(TopicRequests.create("t", 1, 3, 2, Durability.FSYNCED));
         done(new CreateGroupsTopic(1));
-        assertGroups(Durability.FSYNCED, 3, 2);
+        assertGroups(3, 2);
     }
 
     @Test
@@ -70,30 +71,30 @@ class GroupsDurabilityTest {
         core.admin(++requestId, TopicRequests.create("t", 1, 3, 1, Durability.FSYNCED));
         out.creations.clear();
         settle();
-        assertGroups(Durability.FSYNCING, 3, 1);
+        assertGroups(3, 1);
         core.onTopicNotStored(requestId, Optional.of("the store is full"));
         settle();
-        assertGroups(Durability.REPLICATED, 3, 1);
+        assertGroups(3, 1);
     }
 
     @Test
     void shouldKeepWhatAnOperatorHasSet() {
         done(new CreateGroupsTopic(1));
         done(TopicRequests.create("t", 1, 3, 2, Durability.FSYNCED));
-        done(TopicRequests.alter(GroupsTopic.NAME, Map.of("durability", "fsynced", "min.isr", "3")));
+        done(TopicRequests.alter(GroupsTopic.NAME, Map.of("min.isr", "3")));
         done(TopicRequests.alter("t", Map.of("durability", "replicated")));
-        assertGroups(Durability.FSYNCING, 3, 3);
+        assertGroups(3, 3);
     }
 
     @Test
     void shouldFollowTheReplicasAndAtMostAMajorityAsMinIsr() {
         done(new CreateGroupsTopic(1));
         ask(reassign(GroupsTopic.NAME, 1));
-        assertGroups(Durability.REPLICATED, 1, 1);
+        assertGroups(1, 1);
         done(TopicRequests.create("t", 1, 3, 3, Durability.FSYNCED));
-        assertGroups(Durability.FSYNCING, 3, 2);
+        assertGroups(3, 2);
         ask(reassign("t", 1, 2, 3, 4, 5));
-        assertGroups(Durability.FSYNCING, 5, 3);
+        assertGroups(5, 3);
     }
 
     @Test
@@ -101,24 +102,25 @@ class GroupsDurabilityTest {
         done(new CreateGroupsTopic(1));
         done(TopicRequests.create("t", 1, 3, 2, Durability.FSYNCED));
         for (ControllerRequest request : List.of(
-                TopicRequests.alter(GroupsTopic.NAME, Map.of("durability", "replicated")),
-                TopicRequests.alter(GroupsTopic.NAME, Map.of("min.isr", "1")),
-                reassign(GroupsTopic.NAME, 1, 2))) {
+                TopicRequests.alter(GroupsTopic.NAME, Map.of("min.isr", "1")), reassign(GroupsTopic.NAME, 1, 2))) {
             String result =
                     assertInstanceOf(AdminResult.Rejected.class, ask(request)).toString();
             assertTrue(result.contains("min.isr=2, replicas=3; change the fsynced topics first"), result);
         }
         ask(reassign("t", 1, 2));
         ask(reassign(GroupsTopic.NAME, 1, 2));
-        assertGroups(Durability.FSYNCING, 2, 2);
+        assertGroups(2, 2);
     }
 
     @Test
-    void shouldAdaptAGroupsTopicThatAnOlderControllerLeft() {
+    void shouldFsyncTheGroupsAndRetriesThatAnOlderControllerLeft() {
+        groups = groups.with(1, Durability.REPLICATED, groups.config());
+        TopicState plain = new TopicState("t", new UUID(1, 1), 1, 3, 2, Durability.REPLICATED);
+        TopicState retries = new TopicState(RETRIES, new UUID(1, 2), 1, 3, 2, Durability.REPLICATED);
         List<Integer> replicas = List.of(1, 2, 3);
         List<Replica> isr = replicas.stream().map(id -> new Replica(id, 1)).toList();
         ClusterImage.Builder image = ClusterImage.empty("c").toBuilder().brokers(BROKERS);
-        for (TopicState topic : List.of(groups, new TopicState("t", new UUID(1, 1), 1, 3, 2, Durability.FSYNCED))) {
+        for (TopicState topic : List.of(groups, plain, retries)) {
             image.topic(topic);
             PartitionState state = PartitionState.initial(replicas, isr, topic.minIsr(), topic.durability(), 1);
             for (int i = 0; i < topic.partitions(); i++) {
@@ -128,7 +130,26 @@ class GroupsDurabilityTest {
         core = newCore();
         core.start(image.build());
         settle();
+
         assertGroups(Durability.FSYNCING, 3, 2);
+        assertEquals(Durability.FSYNCING, stateOf(retries, 0).durability());
+        assertEquals(Durability.REPLICATED, stateOf(plain, 0).durability());
+    }
+
+    @Test
+    void shouldNeverLetGroupsOrRetriesBeReplicated() {
+        done(new CreateGroupsTopic(1));
+        // As a listener of release 0.9 asks for it.
+        AdminResult created = ask(TopicRequests.create(RETRIES, 1, 3, 1, Durability.REPLICATED));
+        TopicState retries = assertInstanceOf(AdminResult.Done.class, created).topic();
+        assertEquals(Durability.FSYNCED, stateOf(retries, 0).durability());
+
+        for (String topic : List.of(GroupsTopic.NAME, RETRIES)) {
+            AdminResult result = ask(TopicRequests.alter(topic, Map.of("durability", "replicated")));
+            String message =
+                    assertInstanceOf(AdminResult.Rejected.class, result).message();
+            assertTrue(message.contains("always fsynced: topic=" + topic), message);
+        }
     }
 
     private static PartitionChanges reassign(String topic, Integer... brokers) {
@@ -139,11 +160,19 @@ class GroupsDurabilityTest {
                         .toList());
     }
 
+    private PartitionState stateOf(TopicState topic, int partition) {
+        return core.partition(new PartitionId(topic.topicId(), partition))
+                .orElseThrow()
+                .state();
+    }
+
+    private void assertGroups(int replicas, int minIsr) {
+        assertGroups(Durability.FSYNCED, replicas, minIsr);
+    }
+
     private void assertGroups(Durability durability, int replicas, int minIsr) {
         for (int i = 0; i < GroupsTopic.PARTITIONS; i++) {
-            PartitionState state = core.partition(new PartitionId(groups.topicId(), i))
-                    .orElseThrow()
-                    .state();
+            PartitionState state = stateOf(groups, i);
             assertEquals(
                     List.of(durability, replicas, minIsr),
                     List.of(state.durability(), state.assignment().size(), state.minIsr()));
