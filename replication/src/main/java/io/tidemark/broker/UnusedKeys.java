@@ -107,7 +107,7 @@ final class UnusedKeys {
     /** Only the value 1 promises anything about an acknowledged record. */
     private static void checkFlush(String key, String value, GivenProperties given) {
         String problem = "logs are not fsynced by record count: " + key + "=" + value
-                + "; remove it, and create topics with durability=fsynced or set flush.interval.ms";
+                + "; remove it, because topics have durability=fsynced by default";
         if (value.matches("[2-9]|[1-9]\\d+")) {
             given.warn(problem);
         } else {

@@ -65,13 +65,13 @@ class ListenerLossTest {
         cluster.startAll(count);
         brokers = IntStream.rangeClosed(1, count).toArray();
         client = Client.connect(cluster.addresses());
-        client.admin().createTopic("in", 1, count);
         client.admin()
-                .createTopic(NewTopic.builder("out")
+                .createTopic(NewTopic.builder("in")
                         .partitions(1)
                         .replicationFactor(count)
-                        .durability(NewTopic.Durability.FSYNCED)
+                        .durability(NewTopic.Durability.REPLICATED)
                         .build());
+        client.admin().createTopic("out", 1, count);
         cluster.awaitSettled("in");
     }
 

@@ -143,7 +143,7 @@ class ControlRequestsTest implements ControlRequests.Host {
         AdminReply reply = createTopic(3, 3, 2);
 
         assertEquals(new AdminReply(ErrorCode.NONE, Records.TOPIC.topicId(), List.of(), ""), reply);
-        assertEquals(TopicRequests.create("orders", 3, 3, 2, Durability.REPLICATED), submitted.get(0));
+        assertEquals(TopicRequests.create("orders", 3, 3, 2, Durability.FSYNCED), submitted.get(0));
     }
 
     @Test
@@ -308,7 +308,7 @@ class ControlRequestsTest implements ControlRequests.Host {
                 "unknown placement: topic=t, placement=ROUND; known are [SPREAD, SEQUENTIAL]");
         assertInvalid(
                 command(Map.of("durability", "ALWAYS"), List.of()),
-                "unknown durability: topic=t, durability=ALWAYS; known are [REPLICATED, FSYNCED]");
+                "unknown durability: topic=t, durability=ALWAYS; expected one of [REPLICATED, FSYNCED]");
         assertInvalid(
                 command(Map.of(), List.of(new AdminCommand.Target("", 1, List.of(1)))),
                 "the assignment must name the new partitions in order: topic=t, partition=1, expected=0");
@@ -334,7 +334,7 @@ class ControlRequestsTest implements ControlRequests.Host {
                         -1,
                         -1,
                         MIN_ISR_DEFAULT,
-                        Durability.REPLICATED,
+                        Durability.FSYNCED,
                         Placement.SEQUENTIAL,
                         List.of(List.of(3, 1), List.of(1, 2)),
                         TopicConfig.DEFAULT),

@@ -66,7 +66,7 @@ class TopicAlterationTest {
         core.onWriteCommitted(P0, next, new StateVersion(1, 2, 2));
         assertEquals(2, out.writes.size());
 
-        core.admin(2, set("durability", ""));
+        core.admin(2, set("durability", "replicated"));
         core.onTopicStored(2, List.of());
         assertEquals(3, out.writes.size());
         assertEquals(Durability.REPLICATED, out.writes.get(2).state().durability());
@@ -202,14 +202,32 @@ class TopicAlterationTest {
         assertEquals(
                 Map.of("min.insync.replicas", "5", "flush.messages", "1000"),
                 topic.config().asSet());
-        assertEquals(
-                Durability.REPLICATED,
-                altered(topic, Map.of("flush.messages", "" + Long.MAX_VALUE)).durability());
         assertEquals(topic, altered(topic, Map.of("colour", "")));
 
-        TopicState reset = topic.with(2, Durability.REPLICATED, TopicConfig.DEFAULT);
-        assertEquals(reset, altered(topic, Map.of("min.insync.replicas", "", "flush.messages", "")));
-        assertEquals(reset, altered(topic, Map.of("min.isr", "2", "durability", "replicated")));
+        assertEquals(
+                topic.with(2, Durability.FSYNCED, TopicConfig.DEFAULT),
+                altered(topic, Map.of("min.insync.replicas", "", "flush.messages", "")));
+        assertEquals(
+                topic.with(2, Durability.REPLICATED, TopicConfig.DEFAULT),
+                altered(topic, Map.of("min.isr", "2", "durability", "replicated")));
+    }
+
+    @Test
+    void shouldResetTheDurabilityToFsynced() {
+        assertEquals(
+                Durability.FSYNCED, altered(TOPIC, Map.of("durability", "")).durability());
+    }
+
+    @Test
+    void shouldKeepEitherDurabilityWhenAToolCopiesOrResetsKafkasDefault() {
+        for (Durability durability : List.of(Durability.REPLICATED, Durability.FSYNCED)) {
+            TopicState topic = TOPIC.with(2, durability, TopicConfig.DEFAULT);
+            for (String count : List.of("", "" + Integer.MAX_VALUE, "" + Long.MAX_VALUE)) {
+                assertEquals(
+                        durability,
+                        altered(topic, Map.of("flush.messages", count)).durability());
+            }
+        }
     }
 
     private static TopicState altered(TopicState topic, Map<String, String> changes) {

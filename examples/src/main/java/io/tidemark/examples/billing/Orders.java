@@ -24,11 +24,7 @@ class Orders {
 
     @Bean
     static NewTopic ordersTopic() {
-        // One broker keeps its latest records through a power failure only in an fsynced topic.
-        return NewTopic.builder("orders")
-                .partitions(3)
-                .durability(NewTopic.Durability.FSYNCED)
-                .build();
+        return NewTopic.builder("orders").partitions(3).build();
     }
 
     @Transactional

@@ -4,6 +4,7 @@ import static io.tidemark.kafka.AdminAssertions.assertFails;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.client.Client;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
@@ -130,6 +132,26 @@ class TopicSettingsTest {
                                 .contains(name),
                         name));
         assertEquals(Map.of(), setOnTopic(describe("strict")));
+    }
+
+    @Test
+    void topicsAreFsyncedUnlessTheirDurabilitySaysOtherwise() throws Exception {
+        create("default", Map.of());
+        create("mirrored", Map.of("flush.messages", MAX));
+        create("fast", Map.of("durability", "replicated"));
+        alter("fast", OpType.DELETE, Map.of("flush.messages", "")).get();
+
+        try (Client client = Client.connect(cluster.broker(1).address())) {
+            List<String> durabilities = Stream.of("default", "mirrored", "fast")
+                    .map(client.admin()::describeTopic)
+                    .map(topic -> topic.partitions().get(0).durability().name())
+                    .toList();
+            assertEquals(List.of("FSYNCED", "FSYNCED", "REPLICATED"), durabilities);
+        }
+        assertEquals("1", describe("default").get("flush.messages").value());
+        assertEquals(MAX, describe("fast").get("flush.messages").value());
+        assertEquals(Map.of(), setOnTopic(describe("default")));
+        assertEquals(Map.of(), setOnTopic(describe("fast")));
     }
 
     // The high watermark of an fsynced topic passes a record only after its fsync.

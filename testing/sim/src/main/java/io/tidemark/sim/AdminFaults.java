@@ -88,12 +88,14 @@ final class AdminFaults implements FaultFamily {
                     client,
                     client.addPartitions(
                             topic, Math.max(partitions, cluster.oracle().admin().partitions(topic) + 1)));
-        } else if (fault.number() / 5 % 2 == 0 && !parameters.fsynced()) {
+        } else if (fault.number() / 5 % 2 == 0) {
             // Without a replication factor, the topic must grow onto the brokers that are down.
             traceReply(
                     client,
-                    client.createTopic(
-                            NewTopic.builder(topic).partitions(partitions).build()));
+                    client.createTopic(NewTopic.builder(topic)
+                            .partitions(partitions)
+                            .durability(parameters.durability())
+                            .build()));
         } else {
             traceReply(
                     client,

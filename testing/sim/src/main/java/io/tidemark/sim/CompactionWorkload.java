@@ -69,7 +69,7 @@ final class CompactionWorkload extends SimProcess {
                 .partitions(1)
                 .replicationFactor(parameters.replicationFactor())
                 .minIsr(parameters.minIsr())
-                .durability(parameters.fsynced() ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED)
+                .durability(parameters.durability())
                 .setting("cleanup.policy", "compact")
                 .setting("segment.bytes", "2048")
                 .setting("segment.ms", "2000")

@@ -1,5 +1,6 @@
 package io.tidemark.sim;
 
+import io.tidemark.client.NewTopic;
 import io.tidemark.log.LogConfig;
 import java.time.Duration;
 import java.util.SplittableRandom;
@@ -210,5 +211,9 @@ record Parameters(
 
     private static int pick(SplittableRandom random, int... values) {
         return values[random.nextInt(values.length)];
+    }
+
+    NewTopic.Durability durability() {
+        return fsynced ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED;
     }
 }

@@ -43,6 +43,7 @@ final class RollbackTopic {
         NewTopic wanted = NewTopic.builder(name)
                 .assignment(List.of(replicas))
                 .minIsr(minIsr)
+                .durability(scenario.cluster.world().parameters().durability())
                 .build();
         scenario.await("the creation of " + name, scenario.client.client().createTopic(wanted)::isDone);
         RollbackTopic topic = new RollbackTopic(scenario.cluster, new History(name));

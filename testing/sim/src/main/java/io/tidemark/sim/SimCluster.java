@@ -243,7 +243,7 @@ final class SimCluster implements AutoCloseable {
         Parameters parameters = world.parameters();
         NewTopic topic = builder.replicationFactor(parameters.replicationFactor())
                 .minIsr(parameters.minIsr())
-                .durability(parameters.fsynced() ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED)
+                .durability(parameters.durability())
                 .build();
         for (int attempt = 0; !oracle.admin().exists(topic.name()); attempt++) {
             Scenario.demand("L-01", attempt < 20, "the topic " + topic.name() + " is created");

@@ -169,8 +169,12 @@ public final class RestoreRun implements ChunkScan.Sink {
         final TopicBackup.Config config = pick.topic().config();
         final NewTopic.Builder topic = NewTopic.builder(pick.target())
                 .partitions(pick.topic().partitions().size())
-                .durability(config.durability())
                 .ifNotExists();
+        // A backup made while flush.messages=1 took effect has both that and replicated, which would conflict.
+        final String flushMessages = settings.get("flush.messages");
+        if (flushMessages == null || Long.parseLong(flushMessages) >= Integer.MAX_VALUE) {
+            topic.durability(config.durability());
+        }
         final boolean grows = config.replicas() == 0 || config.replicas() > brokers;
         if (!grows) {
             topic.replicationFactor(config.replicas());
