@@ -13,6 +13,7 @@
   <description>Benchmarks</description>
   <properties>
     <aeron.version>1.51.0</aeron.version>
+    <bookkeeper.version>4.17.3</bookkeeper.version>
     <jraft.version>1.4.1</jraft.version>
     <parallel-consumer.version>0.5.3.3</parallel-consumer.version>
     <!-- The version that JRaft uses, whose class path would otherwise have two. -->
@@ -197,6 +198,42 @@
       <groupId>io.aeron</groupId>
       <artifactId>aeron-all</artifactId>
       <version>${aeron.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.bookkeeper</groupId>
+      <artifactId>bookkeeper-server</artifactId>
+      <version>${bookkeeper.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.bookkeeper</groupId>
+      <artifactId>bookkeeper-common</artifactId>
+      <version>${bookkeeper.version}</version>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.commons</groupId>
+      <artifactId>commons-configuration2</artifactId>
+      <version>2.12.0</version>
       <scope>provided</scope>
       <exclusions>
         <exclusion>

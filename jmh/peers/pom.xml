@@ -109,6 +109,28 @@
       </dependencies>
     </profile>
     <profile>
+      <id>bookkeeper</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-simple</artifactId>
+          <version>2.0.17</version>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.bookkeeper</groupId>
+          <artifactId>bookkeeper-server</artifactId>
+          <version>${peer.version}</version>
+          <exclusions>
+            <!-- The benchmarks start their own ZooKeeper server, which needs their version. -->
+            <exclusion>
+              <groupId>org.apache.zookeeper</groupId>
+              <artifactId>*</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
       <id>aeron</id>
       <dependencies>
         <dependency>

@@ -85,7 +85,7 @@ public class AppendBenchmark extends PeerBenchmark {
                     LogStoreConfig.builder()
                             .retentionInterval(RETENTION_INTERVAL)
                             .build());
-            final LogConfig config = LogConfig.builder()
+            final LogConfig config = FilledLogs.pageCache()
                     .segmentBytes(SEGMENT_BYTES)
                     .retentionBytes(SEGMENT_BYTES)
                     .extentBytes(64 << 20)

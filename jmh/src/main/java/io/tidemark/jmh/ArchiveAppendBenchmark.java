@@ -95,7 +95,7 @@ public class ArchiveAppendBenchmark {
         String[] shape = batch.split("x", 2);
         source = new RecordSource(Integer.parseInt(shape[0]), Integer.parseInt(shape[1]));
         LogConfig.Builder config =
-                LogConfig.builder().segmentBytes(SEGMENT_BYTES).retentionBytes(RETENTION_BYTES);
+                FilledLogs.pageCache().segmentBytes(SEGMENT_BYTES).retentionBytes(RETENTION_BYTES);
         switch (store) {
             case "none" -> {}
             case "discarding" -> config.remote(discardingStore());

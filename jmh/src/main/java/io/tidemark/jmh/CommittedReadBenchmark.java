@@ -11,7 +11,6 @@ import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.fixture.LocalBrokers;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Log;
-import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TransactionMarker;
@@ -128,7 +127,10 @@ public class CommittedReadBenchmark {
         brokers.stop(1);
         try (LogStore store =
                 LogStore.open(brokers.directory(1), LogStoreConfig.builder().build())) {
-            fill(store.openLog(new io.tidemark.log.TopicPartition(TOPIC, 0), topicId, LogConfig.defaults()));
+            fill(store.openLog(
+                    new io.tidemark.log.TopicPartition(TOPIC, 0),
+                    topicId,
+                    FilledLogs.pageCache().build()));
         }
         Broker broker = brokers.start(config, CoordinationConfig.builder());
         uncommitted = reader(broker, IsolationLevel.READ_UNCOMMITTED, sink);

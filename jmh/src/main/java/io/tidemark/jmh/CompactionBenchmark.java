@@ -112,7 +112,7 @@ public class CompactionBenchmark extends PeerBenchmark {
             store = LogStore.open(
                     directory.path(),
                     LogStoreConfig.builder().cleanerMemoryBytes(MAP_BYTES).build());
-            LogConfig config = LogConfig.builder()
+            LogConfig config = FilledLogs.pageCache()
                     .cleanupPolicy(CleanupPolicy.COMPACT)
                     .segmentBytes(SEGMENT_BYTES)
                     .build();

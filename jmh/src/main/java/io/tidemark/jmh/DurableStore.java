@@ -71,10 +71,7 @@ public class DurableStore {
 
     private Appender tidemark(Path path) {
         Log log = closeLater(Log.open(path));
-        return value -> {
-            log.append(value);
-            log.flush();
-        };
+        return log::append;
     }
 
     private Appender sqlite(Path path) throws SQLException {

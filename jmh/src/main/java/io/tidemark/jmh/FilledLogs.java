@@ -3,6 +3,7 @@ package io.tidemark.jmh;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogDurability;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -22,9 +23,14 @@ final class FilledLogs {
         return logBytes / (61 + count * (valueBytes + 10L)) * count;
     }
 
+    /** Returns the settings of a log whose appends do not wait for an fsync, like Kafka's and Chronicle's. */
+    static LogConfig.Builder pageCache() {
+        return LogConfig.builder().durability(LogDurability.PAGE_CACHE);
+    }
+
     static Log open(Path directory) {
         return Log.openSingleWriter(
-                directory, LogConfig.builder().segmentBytes(SEGMENT_BYTES).build());
+                directory, pageCache().segmentBytes(SEGMENT_BYTES).build());
     }
 
     static BatchBuilder batch(int count, int valueBytes) {

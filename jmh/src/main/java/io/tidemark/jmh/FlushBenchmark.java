@@ -1,7 +1,9 @@
 package io.tidemark.jmh;
 
+import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogDurability;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.io.FileHandle;
@@ -19,6 +21,7 @@ import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Level;
 import org.openjdk.jmh.annotations.Measurement;
 import org.openjdk.jmh.annotations.Mode;
+import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
@@ -30,8 +33,11 @@ import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Measures durable appends per second: each thread appends a 100-byte record to one {@link DurableStore}, and waits
- * for its fsync. One thread is limited by the time of an fsync. Several threads share each fsync. The
- * benchmarks with {@link Tenant} give each thread a log of its own, and compare {@code flush} with {@code whenDurable}.
+ * for its fsync. One thread is limited by the time of an fsync. Several threads share each fsync.
+ * Tidemark's log has its default settings, so its {@code append} waits.
+ *
+ * <p>The benchmarks with {@link Writer} compare the records per second of a log's two modes. Those with {@link Tenant}
+ * give each thread a {@code PAGE_CACHE} log of its own, and compare {@code flush} with {@code whenDurable}.
  */
 @BenchmarkMode(Mode.Throughput)
 @OutputTimeUnit(TimeUnit.SECONDS)
@@ -40,6 +46,8 @@ import org.openjdk.jmh.annotations.Warmup;
 @State(Scope.Benchmark)
 @SuppressWarnings("NullAway.Init")
 public class FlushBenchmark extends PeerBenchmark {
+    private static final int BATCH_RECORDS = 1000;
+
     private final byte[] value = new byte[100];
 
     public FlushBenchmark() {}
@@ -63,6 +71,22 @@ public class FlushBenchmark extends PeerBenchmark {
     }
 
     @Benchmark
+    public long records(Writer writer) {
+        return writer.log.append(value);
+    }
+
+    @Benchmark
+    @OperationsPerInvocation(BATCH_RECORDS)
+    public long batches(Writer writer) {
+        long nowMs = System.currentTimeMillis();
+        writer.batch.reset();
+        for (int i = 0; i < BATCH_RECORDS; i++) {
+            writer.batch.append(nowMs, null, value);
+        }
+        return writer.log.append(writer.batch);
+    }
+
+    @Benchmark
     @Threads(32)
     public void manyLogsFlush(Tenant tenant) {
         tenant.log.append(value);
@@ -73,6 +97,32 @@ public class FlushBenchmark extends PeerBenchmark {
     @Threads(32)
     public void manyLogsWhenDurable(Tenant tenant) {
         tenant.log.whenDurable(tenant.log.append(value)).join();
+    }
+
+    /** A log of one thread. Each iteration has a new one, which bounds the use of the disk. */
+    @State(Scope.Thread)
+    public static class Writer {
+        @Param({"FSYNCED", "PAGE_CACHE"})
+        public LogDurability durability;
+
+        private final BatchBuilder batch = new BatchBuilder(128 * BATCH_RECORDS);
+        private BenchmarkDirectory directory;
+        private Log log;
+
+        public Writer() {}
+
+        @Setup(Level.Iteration)
+        public void open() throws IOException {
+            directory = new BenchmarkDirectory();
+            log = Log.openShared(
+                    directory.path(), LogConfig.builder().durability(durability).build());
+        }
+
+        @TearDown(Level.Iteration)
+        public void close() throws IOException {
+            log.close();
+            directory.delete();
+        }
     }
 
     /** A log store for the logs of all threads. */
@@ -118,7 +168,9 @@ public class FlushBenchmark extends PeerBenchmark {
 
         @Setup(Level.Trial)
         public void open(Tenants tenants) {
-            log = tenants.store.openShared("tenant" + tenants.count.getAndIncrement(), LogConfig.defaults());
+            log = tenants.store.openShared(
+                    "tenant" + tenants.count.getAndIncrement(),
+                    FilledLogs.pageCache().build());
         }
     }
 

@@ -98,7 +98,7 @@ public class GarbageBenchmark {
                     LogStoreConfig.builder()
                             .retentionInterval(RETENTION_INTERVAL)
                             .build());
-            LogConfig config = LogConfig.builder()
+            LogConfig config = FilledLogs.pageCache()
                     .segmentBytes(segmentMiB << 20)
                     .retentionBytes((long) segmentMiB << 20)
                     .build();

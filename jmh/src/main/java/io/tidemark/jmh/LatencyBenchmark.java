@@ -95,7 +95,9 @@ public class LatencyBenchmark extends PeerBenchmark {
             Semaphore requests = new Semaphore(Integer.MAX_VALUE);
             Log log = Log.openShared(
                     directory.path().resolve("log"),
-                    params.getBenchmark().contains(".hungArchive") ? archivedTo(requests) : LogConfig.defaults());
+                    params.getBenchmark().contains(".hungArchive")
+                            ? archivedTo(requests)
+                            : FilledLogs.pageCache().build());
             requests.drainPermits();
             LogTail tail = log.tail(0);
             byte[] value = new byte[VALUE_BYTES];
@@ -110,7 +112,7 @@ public class LatencyBenchmark extends PeerBenchmark {
     }
 
     private static LogConfig archivedTo(Semaphore requests) {
-        return LogConfig.builder()
+        return FilledLogs.pageCache()
                 .remote(new ForwardingStore(new MemoryObjectStore(), requests::acquire))
                 .uploadInterval(Duration.ofSeconds(1))
                 .remoteTimeout(Duration.ofSeconds(1))

@@ -42,7 +42,7 @@ interface LocalQueue {
         private long nextDeletionNs = System.nanoTime();
 
         OnLog(Path directory) {
-            LogConfig config = LogConfig.builder()
+            LogConfig config = FilledLogs.pageCache()
                     .cleanupPolicy(CleanupPolicy.NONE)
                     .segmentBytes(16 << 20)
                     .build();

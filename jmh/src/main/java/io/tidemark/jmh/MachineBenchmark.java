@@ -33,6 +33,11 @@ public class MachineBenchmark extends PeerBenchmark {
     private static final int REPLICAS = 3;
     private static final int BATCH_RECORDS = 256;
     private static final int BATCH_BYTES = BATCH_RECORDS * 1024;
+    /** What a value of 100 B without a key takes in a large batch. */
+    private static final int SMALL_RECORD_BYTES = 110;
+
+    private static final int FSYNCED_BYTES = 4 * BATCH_BYTES;
+    private static final int PARTITIONS = 3;
     private static final int TLS_RECORD_BYTES = 16 << 10;
 
     private final ByteBuffer batch = ByteBuffer.allocateDirect(BATCH_BYTES);
@@ -60,6 +65,18 @@ public class MachineBenchmark extends PeerBenchmark {
     @OutputTimeUnit(TimeUnit.MILLISECONDS)
     public void disk() throws IOException {
         write(FilledLogs.BYTES);
+        file.force(false);
+    }
+
+    /**
+     * The records of 100 B per second that the disk can store three times. Each replica of three partitions has a
+     * thread and a file, which it fsyncs after each MiB.
+     */
+    @Benchmark
+    @Threads(PARTITIONS * REPLICAS)
+    @OperationsPerInvocation(FSYNCED_BYTES / SMALL_RECORD_BYTES / REPLICAS)
+    public void fsyncedCopies() throws IOException {
+        write(FSYNCED_BYTES);
         file.force(false);
     }
 

@@ -127,7 +127,7 @@ public class ManyLogsBenchmark {
     public void largeRecord(Costs costs) {
         byte[] value = new byte[900_000];
         for (int i = 0; i < logs; i++) {
-            open(LogConfig.defaults()).append(value);
+            open(FilledLogs.pageCache().build()).append(value);
         }
     }
 
@@ -137,7 +137,7 @@ public class ManyLogsBenchmark {
         ByteBuffer key = ByteBuffer.allocate(16);
         for (int i = 0; i < Math.max(1, logs / LOGS_PER_COMPACTED); i++) {
             Log log = open(
-                    LogConfig.builder().cleanupPolicy(CleanupPolicy.COMPACT).build());
+                    FilledLogs.pageCache().cleanupPolicy(CleanupPolicy.COMPACT).build());
             for (int k = 0; k < KEYS; k++) {
                 log.append(key.putInt(0, k).array(), key.array());
             }

@@ -59,7 +59,7 @@ public class OpenBenchmark extends PeerBenchmark {
 
     @Benchmark
     public void tidemarkCreate(Missing state) {
-        try (Log log = Log.open(state.path)) {
+        try (Log log = Log.openShared(state.path, FilledLogs.pageCache().build())) {
             log.append(value);
         }
     }
@@ -94,7 +94,8 @@ public class OpenBenchmark extends PeerBenchmark {
                 FilledLogs.chronicle(directory.path(), bytes, 1, VALUE_BYTES).close();
             } else {
                 byte[] value = new byte[VALUE_BYTES];
-                try (Log log = Log.open(directory.path())) {
+                try (Log log =
+                        Log.openShared(directory.path(), FilledLogs.pageCache().build())) {
                     while (log.logEndOffset() < records) {
                         log.append(value);
                     }
@@ -116,7 +117,7 @@ public class OpenBenchmark extends PeerBenchmark {
 
     @Benchmark
     public long tidemarkReopen(Closed state) {
-        Log log = Log.open(state.directory.path());
+        Log log = Log.openShared(state.directory.path(), FilledLogs.pageCache().build());
         state.opened = log;
         long offset = log.read(state.records - 1, 1).get(0).offset();
         log.append(value);

@@ -1,7 +1,6 @@
 package io.tidemark.jmh;
 
 import io.tidemark.log.Log;
-import io.tidemark.log.LogConfig;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -52,7 +51,7 @@ public class RetainedAppendBenchmark extends PeerBenchmark {
         source = new RecordSource(batchRecords, valueBytes);
         log = Log.openShared(
                 directory.path().resolve("tidemark"),
-                LogConfig.builder()
+                FilledLogs.pageCache()
                         .segmentBytes(FILE_BYTES)
                         .retentionBytes((long) FILES_KEPT * FILE_BYTES)
                         .build());

@@ -63,7 +63,7 @@ public class SustainedAppendBenchmark extends PeerBenchmark {
         } else if (params.getBenchmark().endsWith(".kafka")) {
             opened = new KafkaLog(directory.path().resolve("kafka-0"), 1 << 30, true);
         } else {
-            Log log = Log.open(directory.path());
+            Log log = Log.openShared(directory.path(), FilledLogs.pageCache().build());
             log.append(new byte[valueBytes]);
             opened = log;
         }

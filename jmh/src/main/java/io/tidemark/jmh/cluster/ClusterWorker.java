@@ -15,7 +15,7 @@ import org.agrona.IoUtil;
 /**
  * Starts one cluster and takes a sample for each line {@code LOAD MILLISECONDS} of standard input. For example, with
  * the argument {@code tidemark_tcp}: {@code throughput:100:3:none 2000}. A second argument replaces {@code
- * jmh/target/peers} as the directory of the peers' class paths.
+ * jmh/target/peers} as the directory of the peers' class paths and of the cloud disk's library.
  */
 public final class ClusterWorker {
     /** Starts an output line that continues with {@code name=value} metrics. Libraries may print other lines. */
@@ -48,7 +48,7 @@ public final class ClusterWorker {
             });
             IoUtil.delete(directory.toFile(), true);
         }));
-        Site site = new Site(directory);
+        Site site = new Site(directory, peers);
         RunningCluster cluster = type.start(site);
         Failovers failovers = new Failovers(site, cluster);
         QuietPartitions quiet = new QuietPartitions(site, cluster);
@@ -61,6 +61,7 @@ public final class ClusterWorker {
             if (!type.supports(load)) {
                 throw new IllegalArgumentException("unsupported load: cluster=" + type + ", load=" + load);
             }
+            site.use(load.disk());
             failovers.restore();
             Map<String, Double> metrics = switch (load.pace()) {
                 case FAILOVER, FIRST_FAILOVER, RESTART -> failovers.sample(load);

@@ -71,8 +71,7 @@ final class JraftCluster implements RunningCluster {
             options.setElectionTimeoutMs(nodes.isEmpty() ? 300 : ELECTION_TIMEOUT_MS);
             options.getRaftOptions().setElectionHeartbeatFactor(3);
             options.getRaftOptions().setMaxElectionDelayMs(10);
-            options.getRaftOptions()
-                    .setSync(load.option() == Load.Option.FSYNC || load.option().isCounter());
+            options.getRaftOptions().setSync(load.option() != Load.Option.REPLICATED);
             options.getRaftOptions().setApplyBatch(256);
             options.getRaftOptions().setDisruptorBufferSize(2 * Window.SIZE);
             options.getRaftOptions().setOpenStatistics(false);

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** Starts and stops child JVMs. Every system gets the same heap and collector. */
@@ -39,9 +40,11 @@ public final class Jvm {
     }
 
     /** Starts a node, which must call {@link #haltWithParent}. */
-    static Process startNode(Path directory, Class<?> main, String... arguments) throws IOException {
-        return command(CLASS_PATH, HAS_FLAG, directory, main.getName(), List.of(arguments))
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+    static Process startNode(Path directory, Map<String, String> environment, Class<?> main, String... arguments)
+            throws IOException {
+        ProcessBuilder node = command(CLASS_PATH, HAS_FLAG, directory, main.getName(), List.of(arguments));
+        node.environment().putAll(environment);
+        return node.redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
     }

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
@@ -26,6 +27,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Kafka's admin client, producer and consumer, with the same settings for Kafka's brokers and for Tidemark's listener.
@@ -65,7 +67,7 @@ final class KafkaClients implements RunningCluster {
 
         Map<String, Object> config = connection();
         config.put("acks", "all");
-        if (load.option() != Load.Option.KAFKA_DEFAULTS) {
+        if (!load.hasKafkaDefaults()) {
             config.put("batch.size", load.isBatched() ? 256 << 10 : 16 << 10);
             config.put("linger.ms", load.isBatched() ? 10 : 0);
         }
@@ -80,6 +82,7 @@ final class KafkaClients implements RunningCluster {
     final class KafkaSender implements TopicSender {
         private final KafkaProducer<byte[], byte[]> producer;
         private final String topic;
+        private final Supplier<byte @Nullable []> keys;
         private final byte[] value;
         private final Callback callback;
         private final AtomicLong committed = new AtomicLong();
@@ -93,6 +96,7 @@ final class KafkaClients implements RunningCluster {
                 throws Exception {
             this.producer = producer;
             this.topic = topic;
+            keys = load.newKeys();
             value = load.newValue();
             // After a rewind, the consumer first waits for the reply to its fetch at the end.
             fetchWaitMs = load.pace() == Load.Pace.CONSUME ? 5 : 500;
@@ -111,7 +115,7 @@ final class KafkaClients implements RunningCluster {
 
         @Override
         public void send() {
-            var record = new ProducerRecord<byte[], byte[]>(topic, value);
+            var record = new ProducerRecord<byte[], byte[]>(topic, keys.get(), value);
             var unused = producer.send(record, sent++ % RECORDS_PER_LATENCY == 0 ? timedCallback() : callback);
         }
 

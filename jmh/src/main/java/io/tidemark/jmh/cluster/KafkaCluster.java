@@ -50,7 +50,6 @@ final class KafkaCluster {
         String protocol = type == ClusterType.KAFKA_TLS ? "SSL" : "PLAINTEXT";
         String controller = Startup.HOST + ":" + site.port(Startup.NODES);
         String listener = protocol + "://" + Startup.HOST + ":" + site.port(id);
-        int cores = Runtime.getRuntime().availableProcessors();
         Properties properties = new Properties();
         properties.setProperty("node.id", Integer.toString(id));
         properties.setProperty("process.roles", id == 0 ? "broker,controller" : "broker");
@@ -61,8 +60,6 @@ final class KafkaCluster {
         properties.setProperty("log.dirs", site.dataDirectory(id).toString());
         properties.setProperty("min.insync.replicas", "2");
         properties.setProperty("auto.create.topics.enable", "false");
-        properties.setProperty("num.network.threads", Integer.toString(Math.min(3, cores)));
-        properties.setProperty("num.io.threads", Integer.toString(Math.min(8, cores)));
         // The OS sizes the socket buffers; Kafka's defaults are smaller than one batch.
         properties.setProperty("socket.send.buffer.bytes", "-1");
         properties.setProperty("socket.receive.buffer.bytes", "-1");

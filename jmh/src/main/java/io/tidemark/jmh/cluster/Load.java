@@ -4,13 +4,25 @@ import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/** The load that one thread sends to a new topic. The text form is {@code PACE:VALUE_BYTES:PARTITIONS:OPTION}. */
-public record Load(Pace pace, int valueBytes, int partitions, Option option) {
+/**
+ * The load that one thread sends to a new topic. The text form is {@code PACE:VALUE_BYTES:PARTITIONS:OPTION}, with the
+ * suffix {@code :cloud} for the cloud disk.
+ */
+public record Load(Pace pace, int valueBytes, int partitions, Option option, Disk disk) {
+    /** The records in flight with {@link Pace#CONCURRENT}. */
+    static final int CONCURRENT_RECORDS = 64;
+
     /** When the next record is sent. */
     public enum Pace {
         /** As soon as the client accepts it. */
         THROUGHPUT,
+        /** The same, with random keys, and with the default batching of Kafka's producer. */
+        BULK,
+        /** When fewer than 64 are in flight. Keys and batching are the same. */
+        CONCURRENT,
         /** When the previous one is acknowledged. */
         ONE_IN_FLIGHT,
         /** 2,000 records per second, on a schedule that does not depend on acknowledgements. */
@@ -43,9 +55,12 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
 
     /** A change to the records or the configuration. A probe sends 100 B at a fixed rate to another topic. */
     public enum Option {
+        /** The system's default durability: Tidemark, BookKeeper and JRaft fsync, and Kafka and Aeron do not. */
         NONE,
-        /** Tidemark and JRaft: replicas fsync before they acknowledge. */
-        FSYNC,
+        /** Tidemark and JRaft: replicas acknowledge without an fsync. */
+        REPLICATED,
+        /** Kafka: the topic has {@code flush.messages=1}. */
+        FLUSH_EACH,
         /** Aeron: idle threads yield and never park. */
         YIELD,
         /** Each partition keeps 256 MiB in segments of 128 MiB. With a probe. */
@@ -60,7 +75,7 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         CONSUMER_PROTOCOL,
         /** Tidemark, one in flight: a transaction with one record for each partition. */
         TRANSACTION,
-        /** Each record is a command with an increment of a counter per 8 B. Replicas fsync before they acknowledge. */
+        /** Each record is a command with an increment of a counter per 8 B. */
         COUNTER,
         /** Linearizable reads of such a counter. */
         COUNTER_READ;
@@ -68,6 +83,17 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
         boolean isCounter() {
             return compareTo(COUNTER) >= 0;
         }
+    }
+
+    /** Where the nodes' fsyncs go. */
+    public enum Disk {
+        LOCAL,
+        /** The local disk, whose fsyncs {@link CloudDisk} delays. */
+        CLOUD
+    }
+
+    public Load(Pace pace, int valueBytes, int partitions, Option option) {
+        this(pace, valueBytes, partitions, option, Disk.LOCAL);
     }
 
     public Load {
@@ -78,14 +104,19 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
 
     static Load parse(String text) {
         String[] parts = text.toUpperCase(Locale.ROOT).split(":", -1);
-        if (parts.length != 4) {
-            throw new IllegalArgumentException("expected PACE:VALUE_BYTES:PARTITIONS:OPTION: load=" + text);
+        if (parts.length != 4 && parts.length != 5) {
+            throw new IllegalArgumentException("expected PACE:VALUE_BYTES:PARTITIONS:OPTION[:DISK]: load=" + text);
         }
         return new Load(
                 Pace.valueOf(parts[0]),
                 Integer.parseInt(parts[1]),
                 Integer.parseInt(parts[2]),
-                Option.valueOf(parts[3]));
+                Option.valueOf(parts[3]),
+                parts.length == 5 ? Disk.valueOf(parts[4]) : Disk.LOCAL);
+    }
+
+    public Load with(Option other) {
+        return new Load(pace, valueBytes, partitions, other, disk);
     }
 
     int replicas() {
@@ -112,7 +143,19 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
     }
 
     boolean isBatched() {
-        return pace == Pace.THROUGHPUT || pace == Pace.STEADY || pace == Pace.CONSUME || pace == Pace.CATCH_UP;
+        return pace == Pace.THROUGHPUT
+                || pace == Pace.BULK
+                || pace == Pace.STEADY
+                || pace == Pace.CONSUME
+                || pace == Pace.CATCH_UP;
+    }
+
+    boolean hasKafkaDefaults() {
+        return option == Option.KAFKA_DEFAULTS || hasKeys();
+    }
+
+    private boolean hasKeys() {
+        return pace == Pace.BULK || pace == Pace.CONCURRENT;
     }
 
     boolean isScheduled() {
@@ -128,9 +171,29 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
     }
 
     Map<String, String> topicSettings() {
-        return option == Option.RETENTION
-                ? Map.of("retention.bytes", Integer.toString(256 << 20), "segment.bytes", Integer.toString(128 << 20))
-                : Map.of();
+        return switch (option) {
+            case RETENTION ->
+                Map.of("retention.bytes", Integer.toString(256 << 20), "segment.bytes", Integer.toString(128 << 20));
+            case FLUSH_EACH -> Map.of("flush.messages", "1");
+            default -> Map.of();
+        };
+    }
+
+    int keyBytes() {
+        return hasKeys() ? Long.BYTES : 0;
+    }
+
+    /** Returns the key of one record after the other, which is null for a load without keys. */
+    Supplier<byte @Nullable []> newKeys() {
+        if (!hasKeys()) {
+            return () -> null;
+        }
+        SplittableRandom random = new SplittableRandom(1);
+        return () -> {
+            byte[] key = new byte[keyBytes()];
+            random.nextBytes(key);
+            return key;
+        };
     }
 
     byte[] newValue() {
@@ -147,6 +210,7 @@ public record Load(Pace pace, int valueBytes, int partitions, Option option) {
 
     @Override
     public String toString() {
-        return (pace + ":" + valueBytes + ":" + partitions + ":" + option).toLowerCase(Locale.ROOT);
+        String suffix = disk == Disk.LOCAL ? "" : ":" + disk;
+        return (pace + ":" + valueBytes + ":" + partitions + ":" + option + suffix).toLowerCase(Locale.ROOT);
     }
 }

@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.HdrHistogram.Histogram;
@@ -25,6 +26,7 @@ final class LoadGenerator {
 
     private final Histogram latencies = new Histogram(TimeUnit.MINUTES.toNanos(10), 3);
     private final AtomicLong scheduledCommits = new AtomicLong();
+    private final Semaphore freeRecords = new Semaphore(Load.CONCURRENT_RECORDS);
     private final Load load;
     private final long durationNs;
     private final Sender sender;
@@ -38,7 +40,14 @@ final class LoadGenerator {
     private LoadGenerator(RunningCluster cluster, Load load, Duration duration) throws Exception {
         this.load = load;
         durationNs = duration.toNanos();
-        sender = cluster.open(load, load.isScheduled() ? this::onScheduledCommit : () -> {});
+        sender = cluster.open(load, commitListener());
+    }
+
+    private Runnable commitListener() {
+        if (load.pace() == Load.Pace.CONCURRENT) {
+            return freeRecords::release;
+        }
+        return load.isScheduled() ? this::onScheduledCommit : () -> {};
     }
 
     static Map<String, Double> sample(RunningCluster cluster, Load load, Duration duration) throws Exception {
@@ -60,7 +69,8 @@ final class LoadGenerator {
 
     private Map<String, Double> send() throws Exception {
         return switch (load.pace()) {
-            case THROUGHPUT -> measure(this::throughput);
+            case THROUGHPUT, BULK -> measure(this::throughput);
+            case CONCURRENT -> measure(this::concurrent);
             case ONE_IN_FLIGHT -> measure(() -> oneInFlight(sender::sendAndWait));
             case FIXED_RATE, STEADY -> measure(this::scheduled);
             case END_TO_END -> endToEnd((TopicSender) sender);
@@ -174,6 +184,16 @@ final class LoadGenerator {
             sender.send();
         }
         sent += RECORDS_PER_CLOCK_READ;
+    }
+
+    private Map<String, Double> concurrent() throws Exception {
+        do {
+            freeRecords.acquire();
+            sender.send();
+            sent++;
+        } while (System.nanoTime() - startNs < durationNs);
+        sender.flush();
+        return rate(sent);
     }
 
     private Map<String, Double> oneInFlight(RoundTrip trip) throws Exception {

@@ -10,7 +10,8 @@ interface RunningCluster {
     /**
      * Prepares for one sample, and returns when records can commit.
      *
-     * @param onCommit called in order for each record of {@link Sender#send}, at least for a fixed-rate load
+     * @param onCommit called for each record of {@link Sender#send}, in the order of its partition, at least for a
+     *     scheduled or a concurrent load
      */
     Sender open(Load load, Runnable onCommit) throws Exception;
 

@@ -11,12 +11,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
-/** The processes, ports, directories and replica placement of three brokers, the same for Tidemark and Kafka. */
+/** The processes, ports, directories and replica placement of three brokers, the same for every system. */
 final class Site {
     /** The broker that failovers and restarts kill. Kafka's controller runs in broker 0. */
     static final int KILLED = 1;
 
     private final Path directory;
+    private final CloudDisk cloudDisk;
     /** One port for each broker, one for Kafka's controller, and a Kafka port for each of Tidemark's brokers. */
     private final int firstPort = Ports.findFree(2 * Startup.NODES + 1);
 
@@ -24,8 +25,9 @@ final class Site {
 
     private record Node(Process process, Class<?> main, List<String> arguments) {}
 
-    Site(Path directory) {
+    Site(Path directory, Path peers) {
         this.directory = directory;
+        cloudDisk = new CloudDisk(peers, directory);
     }
 
     Path directory() {
@@ -45,7 +47,17 @@ final class Site {
     }
 
     void start(int id, Class<?> main, String... arguments) throws IOException {
-        nodes.put(id, new Node(Jvm.startNode(directory, main, arguments), main, List.of(arguments)));
+        Process process = Jvm.startNode(directory, cloudDisk.environment(), main, arguments);
+        nodes.put(id, new Node(process, main, List.of(arguments)));
+    }
+
+    void use(Load.Disk disk) throws IOException {
+        if (disk == Load.Disk.CLOUD) {
+            for (Node node : nodes.values()) {
+                cloudDisk.requireIn(node.process());
+            }
+        }
+        cloudDisk.turn(disk == Load.Disk.CLOUD);
     }
 
     /** Starts measuring the CPU time of the brokers' JVMs. */

@@ -23,7 +23,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * producer, reads it in a group, and closes everything. The argument is {@code tidemark_listener} or {@code kafka}.
  *
  * <p>Prints the median milliseconds of a class with {@code one} broker and with {@code three}. For Tidemark, {@code
- * topic} is the time from the request for a replicated topic until each partition has acknowledged a record.
+ * topic} is the time from the request for a topic with three replicas until each partition has acknowledged a record.
  */
 public final class TestSuite {
     private static final String TOPIC = "orders";

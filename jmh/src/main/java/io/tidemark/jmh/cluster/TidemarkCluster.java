@@ -153,10 +153,10 @@ final class TidemarkCluster implements RunningCluster {
         if (load.option().isCounter()) {
             return new ReplicatedCounter(topic, local, client.admin(), load);
         }
-        boolean isFsynced = load.option() == Load.Option.FSYNC;
-        NewTopic.Builder created = NewTopic.builder(topic)
-                .assignment(Site.assignment(load, isEmbedded))
-                .durability(isFsynced ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED);
+        NewTopic.Builder created = NewTopic.builder(topic).assignment(Site.assignment(load, isEmbedded));
+        if (load.option() == Load.Option.REPLICATED) {
+            created.durability(NewTopic.Durability.REPLICATED);
+        }
         load.topicSettings().forEach(created::setting);
         client.admin().createTopic(created.build());
         Startup.await(
@@ -177,6 +177,7 @@ final class TidemarkCluster implements RunningCluster {
         private final Producer producer;
         private final List<TopicPartition> partitions = new ArrayList<>();
         private final String topic;
+        private final Supplier<byte @Nullable []> keys;
         private final byte[] value;
         private final boolean needsCallback;
         private final boolean hasTransactions;
@@ -195,8 +196,9 @@ final class TidemarkCluster implements RunningCluster {
             } else {
                 producer = Objects.requireNonNullElse(ownClient, client).producer();
             }
+            keys = load.newKeys();
             value = load.newValue();
-            needsCallback = load.isScheduled();
+            needsCallback = load.isScheduled() || load.pace() == Load.Pace.CONCURRENT;
             callback = (position, failure) -> onCommit.run();
             IntStream.range(0, load.partitions()).forEach(i -> partitions.add(new TopicPartition(topic, i)));
             sendToEachPartition();
@@ -266,10 +268,10 @@ final class TidemarkCluster implements RunningCluster {
         @Override
         public void send() {
             if (needsCallback) {
-                producer.send(topic, null, value, callback);
+                producer.send(topic, keys.get(), value, callback);
             } else {
                 // The README's call. The end offsets reveal a failed send.
-                var unused = producer.send(topic, null, value);
+                var unused = producer.send(topic, keys.get(), value);
             }
         }
 

@@ -14,6 +14,8 @@ final class Chart {
     private static final int TOP = 52;
     private static final int ROW_HEIGHT = 17;
     private static final Pattern SECTION = Pattern.compile(Page.begin("(.+?)") + "(.*?)" + Page.END, Pattern.DOTALL);
+    /** A bold line above a table limits what its figures show, so the chart repeats it. */
+    private static final Pattern CAPTION = Pattern.compile("\\s*\\*\\*(.+?)\\.?\\*\\*");
     /** The title, the peer, the ratio and its range. */
     private static final Pattern ROW =
             Pattern.compile("\\| ([^|]+) \\|[^|]+\\| ([^|:]+):[^|]+\\| ([\\d,.]+) × \\((?:([\\d,.]+) to ([\\d,.]+))?");
@@ -30,10 +32,13 @@ final class Chart {
     static String of(String page) {
         List<Bar> bars = new ArrayList<>();
         for (Matcher section = SECTION.matcher(page); section.find(); ) {
+            Matcher caption = CAPTION.matcher(section.group(2));
+            String title = section.group(1).toUpperCase(Locale.ROOT)
+                    + (caption.lookingAt() ? " – " + caption.group(1).replace("`", "") : "");
             for (Matcher row = ROW.matcher(section.group(2)); row.find(); ) {
                 String value = row.group(3);
                 bars.add(new Bar(
-                        section.group(1),
+                        title,
                         row.group(1) + " vs " + row.group(2),
                         number(value),
                         number(Objects.requireNonNullElse(row.group(4), value)),
@@ -68,7 +73,7 @@ final class Chart {
         for (Bar bar : bars) {
             if (!bar.section().equals(section)) {
                 section = bar.section();
-                text(10, y, "start", section.toUpperCase(Locale.ROOT));
+                text(10, y, "start", section);
                 y += ROW_HEIGHT;
             }
             text(LEFT - 12, y, "end", bar.title());

@@ -42,14 +42,15 @@ final class ClusterProcess implements AutoCloseable {
         log = target.resolve("compare/" + type.name().toLowerCase(Locale.ROOT) + "-" + main.getSimpleName()
                 + build.suffix() + ".log");
         // Aeron does not start without the flag.
-        process = Jvm.command(
+        ProcessBuilder command = Jvm.command(
                         classPath,
                         Jvm.HAS_FLAG || type == ClusterType.AERON,
                         directory,
                         main.getName(),
                         List.of(type.name(), target.resolve("peers").toString()))
-                .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                .start();
+                .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        command.environment().putAll(type.environment());
+        process = command.start();
     }
 
     Map<String, Double> sample(Load load, Duration duration) throws IOException {

@@ -84,7 +84,8 @@ final class ClusterRounds implements AutoCloseable {
      */
     void run(List<Source.Cluster> sources, List<Source.Cluster> inReadme, List<Source.Cluster> later, Samples samples)
             throws InterruptedException {
-        if (inReadme.stream().allMatch(source -> source.load().pace() == Load.Pace.FAILOVER)) {
+        if (effort == Effort.SHORT
+                || inReadme.stream().allMatch(source -> source.load().pace() == Load.Pace.FAILOVER)) {
             forEachLoad(sources, later, (load, turns) -> measure(load, turns, inReadme, samples));
             return;
         }
@@ -104,9 +105,9 @@ final class ClusterRounds implements AutoCloseable {
             throws InterruptedException {
         List<Source.Cluster> left = new ArrayList<>(sources);
         while (!left.isEmpty()) {
-            Load load = withoutPeerOption(left.get(0).load());
+            Load load = withoutVariant(left.get(0).load());
             List<Source.Cluster> turns = left.stream()
-                    .filter(source -> withoutPeerOption(source.load()).equals(load))
+                    .filter(source -> withoutVariant(source.load()).equals(load))
                     .toList();
             left.removeAll(turns);
             List<Cluster> clusters = turns.stream().map(Cluster::of).distinct().toList();
@@ -134,11 +135,12 @@ final class ClusterRounds implements AutoCloseable {
         return state == null ? new ArrayList<>() : state.loads();
     }
 
-    /** Loads that differ only in a peer's setting take turns. */
-    private static Load withoutPeerOption(Load load) {
-        return load.option() == Load.Option.YIELD || load.option() == Load.Option.CONSUMER_PROTOCOL
-                ? new Load(load.pace(), load.valueBytes(), load.partitions(), Load.Option.NONE)
-                : load;
+    /** Loads that differ only in their durability or in a peer's setting take turns. */
+    private static Load withoutVariant(Load load) {
+        return switch (load.option()) {
+            case REPLICATED, FLUSH_EACH, YIELD, CONSUMER_PROTOCOL -> load.with(Load.Option.NONE);
+            default -> load;
+        };
     }
 
     private static boolean needsNewCluster(Load load) {
@@ -235,7 +237,7 @@ final class ClusterRounds implements AutoCloseable {
             // This sample waits for the start, which takes longer for some systems and must not shorten their warm-up.
             sample(cluster, requests, "start");
         }
-        if (start(cluster).requests().add(requests) && !withoutPeerOption(load).equals(requests)) {
+        if (start(cluster).requests().add(requests) && !withoutVariant(load).equals(requests)) {
             boolean isShort = staysCold && effort != Effort.FULL;
             warm(cluster, requests, isShort ? SHORT_FIRST_WARMUP_MAX.toNanos() : warmupMaxNs / 2);
         }
@@ -283,6 +285,8 @@ final class ClusterRounds implements AutoCloseable {
         return Duration.ofMillis(
                 switch (load.pace()) {
                     case THROUGHPUT -> load.option() == Load.Option.RETENTION ? 8_000 : 2_000;
+                    case BULK -> load.option() == Load.Option.RETENTION ? 20_000 : 2_000;
+                    case CONCURRENT -> 2_000;
                     case STEADY, FIXED_RATE, FAN_OUT -> 5_000;
                     case QUIET -> 4_000;
                     case ONE_IN_FLIGHT, END_TO_END, CONSUME -> 1_500;

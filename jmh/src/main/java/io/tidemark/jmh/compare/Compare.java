@@ -14,16 +14,17 @@ import joptsimple.OptionSet;
 /** The command behind {@code jmh/compare}. */
 public final class Compare {
     private static final String USAGE = """
-        Usage: jmh/compare [--quick | --brief] [--rows PREFIX,...] [--release COMMIT] [--warm-up SECONDS]
-                           [--json FILE] [--page]
+        Usage: jmh/compare [--quick | --short | --brief] [--rows PREFIX,...] [--release COMMIT]
+                           [--warm-up SECONDS] [--json FILE] [--page]
                jmh/compare --page FILE...
                jmh/compare --insert FILE
                jmh/compare --flag ...  runs Tidemark with --add-exports; must come first (default: --no-flag)
           --quick  take one sample of each figure instead of three to five
+          --short  take three samples, and start each cluster only once, even for the README's rows
           --brief  take two or three samples (three for the README's rows), and shorten the clusters' warm-ups
           --rows   run only the rows whose names start with one of the prefixes
           --release  also run each row on the build of an earlier commit or tag, and print the ratio to it
-          --warm-up  the longest warm-up of a cluster for one load (default: 90, or 45 with --brief or --quick)
+          --warm-up  the longest warm-up of a cluster for one load (default: 90; --brief and --quick: 45; --short: 25)
           --list   print the rows without running them
           --json   write all samples to FILE as sections finish (default: jmh/target/compare/last.json)
           --page   rewrite the measured sections of docs/reference/performance.md as they finish, or
@@ -56,6 +57,7 @@ public final class Compare {
         OptionParser parser = new OptionParser();
         List.of("quick", "list", "page", "help").forEach(parser::accepts);
         parser.accepts("brief").availableUnless("quick");
+        parser.accepts("short").availableUnless("quick", "brief");
         var prefixes = parser.accepts("rows").withRequiredArg().withValuesSeparatedBy(',');
         var json = parser.accepts("json")
                 .withRequiredArg()
@@ -63,7 +65,7 @@ public final class Compare {
         var release = parser.accepts("release").withRequiredArg();
         var warmUp = parser.accepts("warm-up").withRequiredArg().ofType(Integer.class);
         var insert = parser.accepts("insert")
-                .availableUnless("page", "rows", "release", "json", "quick", "brief", "warm-up")
+                .availableUnless("page", "rows", "release", "json", "quick", "short", "brief", "warm-up")
                 .withRequiredArg();
         var files = parser.nonOptions();
         OptionSet options = parser.parse(arguments);
@@ -127,6 +129,9 @@ public final class Compare {
         if (options.has("quick")) {
             return Effort.QUICK;
         }
+        if (options.has("short")) {
+            return Effort.SHORT;
+        }
         return options.has("brief") ? Effort.BRIEF : Effort.FULL;
     }
 
@@ -181,8 +186,8 @@ public final class Compare {
         System.out.printf(
                 "%4d s  %-36s %-26s %-16s %s%n",
                 elapsed.toSeconds(), result.heading().id(), result.summaryText(), result.targetText(), figures);
-        if (result.hasOneColdSide()) {
-            System.out.println("        only one side was warm, so the page leaves this row out");
+        if (result.hasColdPeer()) {
+            System.out.println("        only Tidemark was warm, so the page shows no ratio");
         }
         for (Result.Series series : result.series()) {
             if (series.failure() != null) {

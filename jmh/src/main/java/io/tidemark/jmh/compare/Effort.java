@@ -5,6 +5,8 @@ import java.time.Duration;
 /** How many samples the comparison takes. In a round, each of the sources that take turns yields one sample. */
 enum Effort {
     QUICK(1, 1),
+    /** Starts each cluster only once, even for the rows that the README repeats. */
+    SHORT(3, 3),
     BRIEF(2, 3),
     FULL(3, 5);
 
@@ -21,12 +23,17 @@ enum Effort {
 
     /** Returns how long a cluster may take to become steady under one load. */
     Duration warmupMax() {
-        return Duration.ofSeconds(this == FULL ? 90 : 45);
+        return Duration.ofSeconds(
+                switch (this) {
+                    case SHORT -> 25;
+                    case QUICK, BRIEF -> 45;
+                    case FULL -> 90;
+                });
     }
 
-    /** Returns the number of rounds for a row that the README repeats. */
+    /** Returns the number of rounds with new clusters for a row that the README repeats. */
     int readmeRounds() {
-        return Math.min(roundsMax, FULL.roundsMin);
+        return this == QUICK || this == SHORT ? 1 : FULL.roundsMin;
     }
 
     boolean needsRound(int finished, long elapsedNs) {

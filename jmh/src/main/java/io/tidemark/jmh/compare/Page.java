@@ -147,29 +147,20 @@ final class Page {
     }
 
     private static String table(List<Result> rows) {
-        StringBuilder table = new StringBuilder();
-        List<String> leftOut = new ArrayList<>();
+        StringBuilder table = new StringBuilder("| Work | Tidemark | Compared with | Ratio |\n|---|---|---|---|\n");
         for (Result row : rows) {
-            if (row.hasOneColdSide()) {
-                leftOut.add("*" + row.heading().title() + "* ("
-                        + row.series().get(1).label() + ")");
-                continue;
-            }
             List<String> cells = row.hasRatio()
-                    ? List.of(
-                            row.figureText(0),
-                            row.series().get(1).label() + ": " + row.figureText(1),
-                            row.summaryText() + (row.loses() ? ", **slower**" : ""))
+                    ? List.of(row.figureText(0), row.series().get(1).label() + ": " + row.figureText(1), ratio(row))
                     : List.of(row.figureText(0), "", "");
             table.append("| " + row.heading().title() + " | " + String.join(" | ", cells) + " |\n");
         }
-        List<String> parts = new ArrayList<>();
-        if (!table.isEmpty()) {
-            parts.add("| Work | Tidemark | Compared with | Ratio |\n|---|---|---|---|\n" + table);
+        return table.toString();
+    }
+
+    private static String ratio(Result row) {
+        if (row.hasColdPeer()) {
+            return "None, because only Tidemark was warm";
         }
-        if (!leftOut.isEmpty()) {
-            parts.add("Left out, because only one side was warm: " + String.join("; ", leftOut) + ".\n");
-        }
-        return String.join("\n", parts);
+        return row.summaryText() + (row.loses() ? ", **slower**" : "");
     }
 }

@@ -60,9 +60,11 @@ record Result(Row.Heading heading, List<Series> series) {
         return hasRatio() && !failed();
     }
 
-    /** Returns whether the ratio shows the warm-up more than the systems. */
-    boolean hasOneColdSide() {
-        return hasSpeedup() && series.get(0).wasCold() != series.get(1).wasCold();
+    /** Returns whether the warm-up flatters Tidemark. Shares of 4 % and 6 % do not, although only one counts as warm. */
+    boolean hasColdPeer() {
+        return hasSpeedup()
+                && !series.get(0).wasCold()
+                && series.get(1).compilerPercent() - series.get(0).compilerPercent() >= COMPILER_PERCENT_MAX;
     }
 
     boolean loses() {

@@ -3,6 +3,7 @@ package io.tidemark.jmh.compare;
 import io.tidemark.jmh.cluster.ClusterType;
 import io.tidemark.jmh.cluster.ColdStart;
 import io.tidemark.jmh.cluster.Load;
+import io.tidemark.jmh.cluster.Load.Disk;
 import io.tidemark.jmh.cluster.Load.Option;
 import io.tidemark.jmh.cluster.Load.Pace;
 import io.tidemark.jmh.cluster.TestSuite;
@@ -21,24 +22,34 @@ import org.jspecify.annotations.Nullable;
 final class Rows {
     private static final String TIDEMARK = "Tidemark";
     private static final String CHRONICLE = "Chronicle";
+    private static final String KAFKA = "Kafka without fsync";
     private static final double RELEASE_RATIO_MIN = 0.9;
     private static final List<Integer> VALUE_BYTES = List.of(100, 1024);
 
     /** The rows that the README repeats. They get three rounds with new JVMs, and their ratios have two digits. */
-    static final Set<String> IN_README =
-            Set.of("produce-tcp-100", "fsynced-throughput", "latency-jraft-p50", "failover-zookeeper-first");
+    static final Set<String> IN_README = Set.of(
+            "cloud-bulk-12-kafka",
+            "produce-tcp-100",
+            "fsynced-throughput",
+            "latency-jraft-p50",
+            "failover-zookeeper-first");
 
     private final List<Row> rows = new ArrayList<>();
     private String section = "";
 
     private Rows() {
+        // Clusters that take turns must have run the same loads, and BookKeeper runs only these.
+        cloudDisk();
         throughput();
-        // The long loads come first, because they warm the clusters for the short ones.
+        kafkaProducer();
+        // The long loads warm the clusters for the short ones that follow.
         sustained();
+        steadyAndWide();
         furtherThroughput();
         consuming();
         manyClients();
         recoveringCluster();
+        failover();
         mutualTls();
         // Only Tidemark runs this load, so an earlier place would cost its cluster a new start.
         transactions();
@@ -49,6 +60,7 @@ final class Rows {
         stateMachine();
         appends();
         fsyncedAppends();
+        logModes();
         logLatency();
         reads();
         opening();
@@ -103,7 +115,7 @@ final class Rows {
     }
 
     private void appends() {
-        section = "Appending to a log";
+        section = "Appending with PAGE_CACHE";
         for (List<Integer> batch : List.of(List.of(1, 100), List.of(1, 1024), List.of(100, 1024))) {
             String[] parameters = {"batchRecords=" + batch.get(0), "valueBytes=" + batch.get(1)};
             add(
@@ -157,8 +169,28 @@ final class Rows {
         }
     }
 
+    private void logModes() {
+        section = "The two modes of a log";
+        logMode(
+                "modes-default",
+                "Default, one record per append",
+                jmh("FlushBenchmark.oneThread", 10, 3, "system=tidemark"));
+        logMode(
+                "modes-batches",
+                "Default, 1,000 records per append",
+                jmh("FlushBenchmark.batches", 6, 3, "durability=FSYNCED"));
+        logMode(
+                "modes-page-cache",
+                "`PAGE_CACHE`, one record per append",
+                jmh("FlushBenchmark.records", 6, 3, "durability=PAGE_CACHE"));
+    }
+
+    private void logMode(String id, String title, Source source) {
+        add(id, title, "records/s", Kind.RATE, null, score(TIDEMARK, source));
+    }
+
     private void logLatency() {
-        section = "Latency of a log";
+        section = "Latency of a log with PAGE_CACHE";
         // For some seconds, rare branches make the JIT recompile, and unoptimized calls would set the percentiles.
         String append = "LatencyBenchmark.%sAppend";
         add("append-p99", "Append, p99", "ns", Kind.TIME, null, chroniclePair(append, "p99", 12, 5));
@@ -214,7 +246,7 @@ final class Rows {
     }
 
     private void opening() {
-        section = "Opening a log";
+        section = "Opening a log with PAGE_CACHE";
         add(
                 "open-create",
                 "Create, append and close, unequal: only Tidemark fsyncs",
@@ -231,8 +263,42 @@ final class Rows {
                 chroniclePair("OpenBenchmark.%sReopen", JmhForks.MEDIAN, 4, 3, "logMiB=16"));
     }
 
+    private void cloudDisk() {
+        section = "Default settings on a cloud disk";
+        bulk(1, "1 partition", 6.0);
+        bulk(12, "12 partitions", 3.0);
+        bulk(100, "100 partitions", 2.0);
+        Load load = new Load(Pace.CONCURRENT, 100, 100, Option.NONE, Disk.CLOUD);
+        String title = "64 in flight, 100 partitions";
+        Figure[] pair = tcpPair(load, "rate");
+        Figure flushing =
+                cluster("Kafka with flush.messages=1", ClusterType.KAFKA, load.with(Option.FLUSH_EACH), "rate");
+        add("cloud-64-kafka", title, "records/s", Kind.RATE, 0.6, pair);
+        add("cloud-64-kafka-flush", title, "records/s", Kind.RATE, 10.0, pair[0], flushing);
+        add("cloud-64-bookkeeper", title, "records/s", Kind.RATE, null, pair[0], bookKeeper(load));
+    }
+
+    private void bulk(int partitions, String name, double target) {
+        Load load = new Load(Pace.BULK, 100, partitions, Option.NONE, Disk.CLOUD);
+        String id = "cloud-bulk-" + partitions;
+        Figure[] pair = tcpPair(load, "rate");
+        add(id + "-kafka", "Bulk, " + name, "records/s", Kind.RATE, target, pair);
+        add(id + "-bookkeeper", "Bulk, " + name, "records/s", Kind.RATE, null, pair[0], bookKeeper(load));
+    }
+
+    private static Figure bookKeeper(Load load) {
+        return cluster("BookKeeper", ClusterType.BOOKKEEPER, load, "rate");
+    }
+
     private void sustained() {
-        section = "Sustained and wide load";
+        section = "Sustained load";
+        Load load = new Load(Pace.BULK, 100, 3, Option.RETENTION, Disk.CLOUD);
+        add("sustained-rate", "Bulk for 20 s", "records/s", Kind.RATE, null, tcpPair(load, "rate"));
+        add("sustained-probe-p99", "The probe's p99", "µs", Kind.TIME, null, tcpPair(load, "probe-p99"));
+    }
+
+    private void steadyAndWide() {
+        section = "Steady and wide load";
         Load steady = new Load(Pace.STEADY, 1024, 1, Option.RETENTION);
         add("steady-p99", "50 MB/s, acknowledgement p99", "µs", Kind.TIME, null, tcpPair(steady, "p99"));
         add("steady-probe-p99", "50 MB/s, the probe's p99", "µs", Kind.TIME, null, tcpPair(steady, "probe-p99"));
@@ -245,20 +311,49 @@ final class Rows {
 
     private void throughput() {
         section = "Replicated throughput";
-        add("produce-tcp-100", "100 B, over TCP", "records/s", Kind.RATE, 1.5, tcpPair(burst(100), "rate"));
+        Figure[] pair = tcpPair(burst(100), "rate");
+        add("produce-tcp-100", "100 B, over TCP", "records/s", Kind.RATE, 2.0, pair);
+        addLimit("produce-tcp-100-limit", "bare writes and fsyncs", jmh("MachineBenchmark.fsyncedCopies", 3, 7));
+        Figure replicated = cluster(
+                "a replicated topic", ClusterType.TIDEMARK_TCP, burst(100).with(Option.REPLICATED), "rate");
+        add(
+                "produce-tcp-100-replicated",
+                "The same, and Tidemark without fsync",
+                "records/s",
+                Kind.RATE,
+                null,
+                pair[0],
+                replicated);
+    }
+
+    private void kafkaProducer() {
+        section = "Kafka's producer";
+        Load defaults = new Load(Pace.BULK, 100, 12, Option.KAFKA_DEFAULTS);
+        add(
+                "kafka-producer-defaults",
+                "Defaults, random keys, 12 partitions",
+                "records/s",
+                Kind.RATE,
+                1.0,
+                tcpPair(defaults, "rate"));
+        Load tuned = new Load(Pace.THROUGHPUT, 100, 3, Option.KAFKA_CLIENT);
+        add(
+                "kafka-producer-tuned",
+                "Tuned, no keys, 3 partitions",
+                "records/s",
+                Kind.RATE,
+                1.0,
+                tcpPair(tuned, "rate"));
+        add("kafka-producer-tuned-p99", "The same, p99", "µs", Kind.TIME, null, tcpPair(tuned, "p99"));
     }
 
     private void furtherThroughput() {
-        section = "Larger records and Kafka's producer";
-        add("produce-tcp-1024", "1 KiB, over TCP", "records/s", Kind.RATE, 1.3, tcpPair(burst(1024), "rate"));
-        addLimit("produce-tcp-1024-limit", "bare copies", jmh("MachineBenchmark.copies", 6, 3));
-        Load tuned = new Load(Pace.THROUGHPUT, 100, 3, Option.KAFKA_CLIENT);
-        String title = "Kafka's producer, tuned, 100 B";
-        add("kafka-produce-100", title, "records/s", Kind.RATE, null, tcpPair(tuned, "rate"));
-        add("kafka-p99-100", title + ", p99", "µs", Kind.TIME, null, tcpPair(tuned, "p99"));
+        section = "Larger records";
+        add("large-1024", "1 KiB, over TCP", "records/s", Kind.RATE, 1.3, tcpPair(burst(1024), "rate"));
+        addLimit("large-1024-limit", "bare copies", jmh("MachineBenchmark.copies", 6, 3));
         Load defaults = new Load(Pace.THROUGHPUT, 1024, 3, Option.KAFKA_DEFAULTS);
         add(
-                "kafka-defaults-1024",
+                "large-kafka-defaults",
                 "Kafka's producer, default batching, 1 KiB",
                 "records/s",
                 Kind.RATE,
@@ -271,7 +366,7 @@ final class Rows {
         String title = "1 KiB, with mutual TLS";
         Figure own = cluster(TIDEMARK, ClusterType.TIDEMARK_TLS, burst(1024), "rate");
         Figure plaintext = cluster("plaintext", ClusterType.TIDEMARK_TCP, burst(1024), "rate");
-        Figure kafka = cluster("Kafka with TLS", ClusterType.KAFKA_TLS, burst(1024), "rate");
+        Figure kafka = cluster("Kafka with TLS, without fsync", ClusterType.KAFKA_TLS, burst(1024), "rate");
         add("tls-1024-plaintext", title, "records/s", Kind.RATE, 0.5, own, plaintext);
         section = "Mutual TLS against Kafka";
         add("tls-1024-kafka", title, "records/s", Kind.RATE, 1.0, own, kafka);
@@ -314,7 +409,7 @@ final class Rows {
     /** For the loads that measure CPU time. */
     private static Figure[] quietPair(ClusterType type, Load load, String metric) {
         return new Figure[] {
-            cluster(TIDEMARK, type, load, metric), cluster("Kafka", ClusterType.KAFKA_QUIET, load, metric)
+            cluster(TIDEMARK, type, load, metric), cluster(KAFKA, ClusterType.KAFKA_QUIET, load, metric)
         };
     }
 
@@ -348,14 +443,20 @@ final class Rows {
     }
 
     private void recoveringCluster() {
-        section = "Catch-up and failover";
+        section = "Catch-up and restart";
         Load catchUp = new Load(Pace.CATCH_UP, 1024, 1, Option.NONE);
         add("catch-up", "A new replica copies 512 MiB", "records/s", Kind.RATE, 1.5, tcpPair(catchUp, "rate"));
         // This leaves a cold broker and a large topic, so it is the last load of the warm clusters.
         Load restart = new Load(Pace.RESTART, 100, 1000, Option.NONE);
         add("restart", "Restart with 1,000 partitions", "ms", Kind.TIME, 1.0, tcpPair(restart, "ms"));
+    }
+
+    private void failover() {
+        section = "Failover with ZooKeeper";
         Load failover = new Load(Pace.FAILOVER, 100, 1000, Option.NONE);
         failovers("ZooKeeper", ClusterType.TIDEMARK_TCP, failover);
+        creation("ZooKeeper", ClusterType.TIDEMARK_TCP, failover, failover);
+        section = "Failover with etcd and PostgreSQL";
         failovers("etcd", ClusterType.TIDEMARK_ETCD, failover);
         Load first = new Load(Pace.FIRST_FAILOVER, 100, 1000, Option.NONE);
         add(
@@ -365,8 +466,7 @@ final class Rows {
                 Kind.TIME,
                 null,
                 cluster(TIDEMARK, ClusterType.TIDEMARK_POSTGRESQL, first, ClusterRounds.FIRST_FAILOVER),
-                cluster("Kafka", ClusterType.KAFKA, failover, ClusterRounds.FIRST_FAILOVER));
-        creation("ZooKeeper", ClusterType.TIDEMARK_TCP, failover, failover);
+                cluster(KAFKA, ClusterType.KAFKA, failover, ClusterRounds.FIRST_FAILOVER));
         creation("etcd", ClusterType.TIDEMARK_ETCD, failover, failover);
         creation("PostgreSQL", ClusterType.TIDEMARK_POSTGRESQL, first, failover);
     }
@@ -380,7 +480,7 @@ final class Rows {
                 Kind.TIME,
                 null,
                 cluster(TIDEMARK, type, own, "create-ms"),
-                cluster("Kafka", ClusterType.KAFKA, kafka, "create-ms"));
+                cluster(KAFKA, ClusterType.KAFKA, kafka, "create-ms"));
     }
 
     private void failovers(String store, ClusterType type, Load load) {
@@ -431,27 +531,35 @@ final class Rows {
     }
 
     private static Figure[] kafkaPair(ClusterType type, Load load, String metric) {
-        return new Figure[] {cluster(TIDEMARK, type, load, metric), cluster("Kafka", ClusterType.KAFKA, load, metric)};
+        return new Figure[] {cluster(TIDEMARK, type, load, metric), cluster(KAFKA, ClusterType.KAFKA, load, metric)};
     }
 
     private void commitLatency() {
         section = "Commit latency";
         Load load = new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.NONE);
         add("latency-jraft-p50", "One in flight, p50", "µs", Kind.TIME, null, jraftPair(load, "p50"));
-        section = "Fsynced topics";
-        Load fsynced = new Load(Pace.THROUGHPUT, 100, 1, Option.FSYNC);
+        section = "Throughput against SOFAJRaft";
+        Load fsynced = new Load(Pace.THROUGHPUT, 100, 1, Option.NONE);
         add("fsynced-throughput", "Fsynced, 100 B", "records/s", Kind.RATE, 1.0, jraftPair(fsynced, "rate"));
+        section = "Commit latency without fsync";
+        add(
+                "latency-replicated-p50",
+                "One in flight, p50",
+                "µs",
+                Kind.TIME,
+                null,
+                jraftPair(load.with(Option.REPLICATED), "p50"));
     }
 
     private void aeronLatency() {
-        section = "Commit latency against Aeron";
+        section = "Commit latency against Aeron, without fsync";
         Load load = new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.NONE);
+        Load replicated = load.with(Option.REPLICATED);
         String title = "One in flight, p50";
-        Figure parking = cluster(TIDEMARK, ClusterType.TIDEMARK_ONE_JVM, load, "p50");
-        Figure yielding = cluster(TIDEMARK, ClusterType.TIDEMARK_YIELDING, load, "p50");
+        Figure parking = cluster(TIDEMARK, ClusterType.TIDEMARK_ONE_JVM, replicated, "p50");
+        Figure yielding = cluster(TIDEMARK, ClusterType.TIDEMARK_YIELDING, replicated, "p50");
         Figure aeron = cluster("Aeron", ClusterType.AERON, load, "p50");
-        Figure yieldingAeron =
-                cluster("yielding Aeron", ClusterType.AERON, new Load(Pace.ONE_IN_FLIGHT, 100, 1, Option.YIELD), "p50");
+        Figure yieldingAeron = cluster("yielding Aeron", ClusterType.AERON, load.with(Option.YIELD), "p50");
         add("latency-aeron-p50", title, "µs", Kind.TIME, null, parking, aeron);
         add("latency-aeron-yield-p50", title, "µs", Kind.TIME, 1.0, parking, yieldingAeron);
         add("latency-yielding-p50", title + ", yielding", "µs", Kind.TIME, null, yielding, yieldingAeron);
@@ -525,7 +633,7 @@ final class Rows {
         add("test-class-1", "A class with one broker", "ms", Kind.TIME, 1.0, startPair(TestSuite.class, "one"));
         add("test-class-3", "A class with three brokers", "ms", Kind.TIME, 1.0, startPair(TestSuite.class, "three"));
         Figure topic = startPair(TestSuite.class, "topic")[0];
-        add("test-topic", "A new replicated topic, until it acknowledges", "ms", Kind.TIME, null, topic);
+        add("test-topic", "A new topic, until it acknowledges", "ms", Kind.TIME, null, topic);
     }
 
     private static Figure[] startPair(Class<?> main, String metric) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.jmh.cluster.CompilerShare;
+import io.tidemark.jmh.cluster.Load;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -58,8 +59,8 @@ class CompareTest {
     @Test
     void theRowsOfTheReadmeHaveThreeRoundsAndTwoDigits() {
         assertEquals(
-                List.of(1, 3, 3),
-                Stream.of(Effort.QUICK, Effort.BRIEF, Effort.FULL)
+                List.of(1, 1, 3, 3),
+                Stream.of(Effort.QUICK, Effort.SHORT, Effort.BRIEF, Effort.FULL)
                         .map(Effort::readmeRounds)
                         .toList());
         List<Row> rows = Rows.select(List.of()).stream()
@@ -124,19 +125,43 @@ class CompareTest {
     }
 
     @Test
-    void thePageLeavesOutARatioWithOnlyOneColdSide() throws IOException {
-        Path page = page();
-        Result warm = result("a", Row.Kind.TIME, 1.0);
-        Result.Series cold = new Result.Series("Peer", List.of(4.0), null, 5);
-        Page.insert(
-                page,
-                headings("a"),
-                saved("laptop", new Result(warm.heading(), List.of(warm.series().get(0), cold))));
-        String text = Files.readString(page);
-        assertTrue(text.contains("only one side was warm: *a < b* (Peer).") && !text.contains("×"), text);
+    void thePageShowsNoRatioThatTheWarmUpFlatters() throws IOException {
+        assertEquals("| a < b | 1 ms | Peer: 4 ms † | None, because only Tidemark was warm |", rowWithCompilers(0, 5));
+        assertEquals("| a < b | 1 ms | Peer: 4 ms † | 4 × (one sample) |", rowWithCompilers(4, 6));
+        assertEquals("| a < b | 1 ms † | Peer: 4 ms | 4 × (one sample) |", rowWithCompilers(30, 0));
+        assertEquals("| a < b | 1 ms † | Peer: 4 ms † | 4 × (one sample) |", rowWithCompilers(5, 30));
+    }
 
-        Page.insert(page, headings("a"), saved("laptop", new Result(warm.heading(), List.of(cold, cold))));
-        assertTrue(Files.readString(page).contains("| 4 ms † | Peer: 4 ms † | 1 ×"));
+    private String rowWithCompilers(double ownPercent, double peerPercent) throws IOException {
+        Path page = page();
+        List<Result.Series> series = List.of(
+                new Result.Series("Tidemark", List.of(1.0), null, ownPercent),
+                new Result.Series("Peer", List.of(4.0), null, peerPercent));
+        Page.insert(
+                page, headings("a"), saved("laptop", new Result(headings("a").get(0), series)));
+        return Files.readAllLines(page).stream()
+                .filter(line -> line.startsWith("| a < b"))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void theChartRepeatsTheCaptionOfATable() {
+        String table = "\n\n**For `other` settings.**\n\n| a | 1 ms | Peer: 4 ms | 4 × (3 to 5) |\n";
+        String chart = Chart.of(Page.begin("Some work") + table + Page.END);
+        assertTrue(chart.contains(">SOME WORK – For other settings<"), chart);
+    }
+
+    @Test
+    void onlyARowThatSaysSoLetsTidemarkSkipTheFsync() {
+        for (Row row : Rows.select(List.of())) {
+            if (row.figures().get(0).source() instanceof Source.Cluster own) {
+                assertEquals(
+                        row.heading().section().endsWith("without fsync"),
+                        own.load().option() == Load.Option.REPLICATED,
+                        row.heading().id());
+            }
+        }
     }
 
     @Test
@@ -252,13 +277,6 @@ class CompareTest {
                             || table.contains("*" + row.heading().title() + "*"),
                     row.heading().id());
         }
-        assertEquals(
-                List.of(),
-                text.lines()
-                        .filter(line -> line.contains(" × (")
-                                && line.chars().filter(c -> c == '†').count() == 1)
-                        .toList(),
-                "ratios with only one cold side");
     }
 
     @Test
