@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one member on a thread that starts it, reports its quorum, purges its files, pauses it while it lacks disk
- * space, memory or a port, and stops it. That thread writes all mutable fields.
+ * Runs one member on a thread that starts it, reports its quorum, purges its files, pauses it while it lacks a
+ * working disk, memory or a port, and stops it. That thread writes all mutable fields.
  */
 final class EmbeddedServer implements CoordinationServer {
     private static final Logger LOG = LoggerFactory.getLogger(EmbeddedServer.class);
@@ -287,18 +287,19 @@ final class EmbeddedServer implements CoordinationServer {
     }
 
     private boolean awaitRemedy(Throwable cause) throws InterruptedException {
-        boolean isFull = MemberFailure.isFullDisk(cause, path);
-        if (!isFull && !MemberFailure.isShortage(cause)) {
+        boolean isDisk = MemberFailure.isDiskFault(cause, path);
+        if (!isDisk && !MemberFailure.isShortage(cause)) {
             return false;
         }
-        waitingFor = isFull
-                ? "the disk of the embedded ZooKeeper is full, so its member has stopped until there is space: member="
-                        + own + ", directory=" + path + ", cause=" + cause.getMessage()
+        waitingFor = isDisk
+                ? "the disk of the embedded ZooKeeper is full or failing, so its member has stopped until it can write:"
+                        + " member=" + own + ", directory=" + path + ", cause=" + cause.getMessage()
+                        + "; free some space, or check the disk"
                 : "the member of the embedded ZooKeeper has stopped, and will try again: member=" + own + ": "
                         + MemberFailure.explain(cause, path);
         var unused = threads.awaitEnd();
         // Loading the data again and again would keep the host short of memory.
-        long pauseMs = isFull ? RETRY_MS_MIN : retryMs;
+        long pauseMs = retryMs;
         retryMs = Math.min(2 * pauseMs, RETRY_MS_MAX);
         do {
             long nowNs = nanoClock.getAsLong();
@@ -310,7 +311,8 @@ final class EmbeddedServer implements CoordinationServer {
                 failure.set(null);
                 return false;
             }
-        } while (!closePeer() || (isFull && !MemberDirectory.hasSpace(path)));
+            pauseMs = RETRY_MS_MIN;
+        } while (!closePeer() || (isDisk && !MemberDirectory.takesWrites(path)));
         failure.set(null);
         LOG.info("the member of the embedded ZooKeeper starts again: member={}", own);
         return true;

@@ -36,6 +36,10 @@ final class MemberDirectory {
      */
     MemberDirectory(Path directory, int memberCount) throws IOException {
         files = new MemberFiles(directory);
+        files.replace(() -> prepare(directory, memberCount));
+    }
+
+    private void prepare(Path directory, int memberCount) throws IOException {
         MemberRecovery.repair(files);
         boolean hasData = files.findMostRecentSnapshot() != null;
         Path size = directory.resolve(SIZE_PREFIX + memberCount);
@@ -69,8 +73,8 @@ final class MemberDirectory {
         return !MemberRecovery.sorted(snapshots(directory), "log").isEmpty();
     }
 
-    /** Returns whether a member could write another snapshot. The write detects a quota or a lack of inodes. */
-    static boolean hasSpace(Path directory) {
+    /** Returns whether a member could store another snapshot. The probe detects a quota and failing fsyncs. */
+    static boolean takesWrites(Path directory) {
         long snapshotBytes = MemberRecovery.sorted(snapshots(directory), "snapshot").stream()
                 .mapToLong(File::length)
                 .max()
@@ -85,8 +89,13 @@ final class MemberDirectory {
             return true;
         } catch (IOException failed) {
             // The next start reports any other error.
-            return !MemberFailure.isFullDisk(new MemberFiles.WriteFailure(failed), directory);
+            return !MemberFailure.isDiskFault(new MemberFiles.WriteFailure(failed), directory);
         }
+    }
+
+    /** Returns false if the directory is gone, forbidden or on a read-only file system. */
+    static boolean isWritable(Path directory) {
+        return Files.isWritable(snapshots(directory));
     }
 
     private static Path snapshots(Path directory) {

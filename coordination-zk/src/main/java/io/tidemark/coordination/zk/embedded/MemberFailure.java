@@ -23,7 +23,13 @@ final class MemberFailure {
 
     private MemberFailure() {}
 
-    static boolean isFullDisk(Throwable failure, Path directory) {
+    /** Returns whether the disk is full, or has rejected a write or an fsync that it may accept later. */
+    static boolean isDiskFault(Throwable failure, Path directory) {
+        return isFullDisk(failure, directory)
+                || (has(failure, MemberFiles.WriteFailure.class) && MemberDirectory.isWritable(directory));
+    }
+
+    private static boolean isFullDisk(Throwable failure, Path directory) {
         Path existing = directory.toAbsolutePath();
         while (!existing.toFile().exists() && existing.getParent() != null) {
             existing = existing.getParent();

@@ -4,9 +4,11 @@ import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.tidemark.coordination.internal.support.DurableFiles;
 import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
@@ -25,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repairs what a power failure, a kill or a full disk can leave in a member's directory, and with which ZooKeeper would
- * not start. It removes only writes that were never fsynced, and so never acknowledged.
+ * Repairs what a power failure, a kill, a full disk or a failed fsync can leave in a member's directory. It removes
+ * only writes that were never fsynced, and so never acknowledged.
  */
 final class MemberRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(MemberRecovery.class);
@@ -51,7 +53,7 @@ final class MemberRecovery {
         }
         List<File> logs = sorted(directory, "log");
         if (!logs.isEmpty()) {
-            repairEnd(logs.get(logs.size() - 1).toPath());
+            rewrite(logs.get(logs.size() - 1).toPath());
         }
         // After a kill, the member would vouch for data that is only in the page cache.
         try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, "{log,snapshot}.*")) {
@@ -93,20 +95,27 @@ final class MemberRecovery {
     }
 
     /**
-     * A log is written into zeros, and a disk writes whole sectors in any order. A bad record is therefore torn if its
-     * part of some sector is still zero. Any other damage remains for ZooKeeper to report.
+     * Writes the intact records of the newest log again in their place, and cuts off a torn end. After a failed fsync,
+     * even one of an earlier process, Linux shows pages that are not on the disk and that no later fsync writes. Only
+     * this file can have them: a log is fsynced before the next one begins, and other files before they get their name.
+     *
+     * <p>A log is written into zeros, and a disk writes whole sectors in any order. A bad record is therefore torn if
+     * its part of some sector is still zero. Any other damage remains for ZooKeeper to report.
      */
-    private static void repairEnd(Path log) throws IOException {
+    private static void rewrite(Path log) throws IOException {
         long end = LOG_HEADER_BYTES;
-        try (InputStream in = new BufferedInputStream(Files.newInputStream(log))) {
+        try (InputStream in = new BufferedInputStream(Files.newInputStream(log));
+                OutputStream out = new BufferedOutputStream(Files.newOutputStream(log, WRITE))) {
             ByteBuffer header = read(in, LOG_HEADER_BYTES);
             if (header.getInt() != FileTxnLog.TXNLOG_MAGIC) {
                 if (Files.size(log) >= LOG_HEADER_BYTES && !(header.getInt(0) == 0 && isZeroToEnd(in))) {
                     return;
                 }
             } else {
+                out.write(header.array(), header.arrayOffset(), header.limit());
                 for (ByteBuffer record = readRecord(in); ; record = readRecord(in)) {
                     if (isIntact(record)) {
+                        out.write(record.array(), record.arrayOffset(), record.limit());
                         end += record.limit();
                     } else if (hasZeroSector(record, end)) {
                         break;

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 
 /**
  * Keeps a member's identity current, and decides whether it may vote. It outlives the peers, which are
- * replaced after a full disk, and when a member must stop voting or gets another server id. It reaches the server, the
- * directory and the clock only through its arguments, so that a model can run it.
+ * replaced after a failed write, and when a member must stop voting or gets another server id. It reaches the server,
+ * the directory and the clock only through its arguments, so that a model can run it.
  *
  * <p>The member's own thread calls {@link #load} and {@link #step}, and the peer's thread the methods for epochs. They
  * write under this object's lock. Connection threads only read, and never wait for a disk.

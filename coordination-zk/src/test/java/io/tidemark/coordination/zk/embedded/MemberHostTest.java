@@ -10,12 +10,14 @@ import io.tidemark.coordination.Coordination;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.CoordinationServer;
 import io.tidemark.coordination.Key;
+import io.tidemark.coordination.OutcomeUnknownException;
 import io.tidemark.coordination.ReadMode;
 import io.tidemark.coordination.Txn;
 import io.tidemark.coordination.fixture.Processes;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -123,6 +125,70 @@ class MemberHostTest {
             ensemble.awaitJoined();
             assertTrue(ensemble.holds("/key"));
             assertFalse(ensemble.failure.isDone());
+        }
+    }
+
+    // A directory takes the name of the member's first log.
+    @Test
+    void shouldStartAgainAfterAFailedWrite() throws IOException {
+        try (TestEnsemble ensemble = new TestEnsemble(root, 1, PLAIN)) {
+            ensemble.up(1);
+            CoordinationServer member = ensemble.member(1);
+            Path obstacle = Files.createDirectory(ensemble.directory(1).resolve("zookeeper/version-2/log.100000001"));
+            try (Coordination client = ensemble.connect(PLAIN)) {
+                var read = client.get(Key.of("/absent"), ReadMode.LINEARIZABLE);
+                Await.until(member::waitingFor, () -> member.waitingFor().contains("is full or failing"));
+                Files.delete(obstacle);
+
+                assertTrue(Await.value(read).isEmpty());
+                MemberMain.create(client, 0, 1);
+            }
+            assertFalse(ensemble.failure.isDone());
+        }
+    }
+
+    // The image lies on a file system that is full, like a thin volume, so an fsync of new blocks really fails. Linux
+    // then still shows the pages, but does not write them again.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Tag("long")
+    void shouldKeepEveryWriteThroughAFailedFsyncAndAPowerFailure(boolean restarts)
+            throws IOException, InterruptedException {
+        mountOrSkip("mkdir pool host-1 && mount -t tmpfs -o size=96m tmpfs pool");
+        try (TestEnsemble ensemble = new TestEnsemble(root, 1, PLAIN)) {
+            // The metadata and the journal have their blocks, and the trim takes away the free ones.
+            mountOrSkip("head -c 64M /dev/zero >pool/image && mkfs.ext4 -q -b 4096 -E nodiscard,lazy_itable_init=0"
+                    + " pool/image && mount -o loop pool/image host-1 && fstrim host-1");
+            ensemble.up(1);
+            ensemble.write("/before");
+            CoordinationServer member = ensemble.member(1);
+            try (Coordination client = ensemble.connect(PLAIN)) {
+                MemberMain.create(client, 0, 1);
+                var unused = shell("cat /dev/zero >pool/ballast");
+                Txn large = Txn.builder()
+                        .create(Key.of("/unknown"), "v".repeat(100_000).getBytes(StandardCharsets.US_ASCII))
+                        .build();
+                Await.failure(OutcomeUnknownException.class, client.commit(large));
+            }
+            Await.until(member::waitingFor, () -> member.waitingFor().contains("is full or failing"));
+            if (restarts) {
+                ensemble.stop(1);
+            }
+            Files.delete(root.resolve("pool/ballast"));
+            CoordinationServer resumed = restarts ? ensemble.start(1) : member;
+            Await.until(resumed::waitingFor, () -> resumed.waitingFor().endsWith("has a quorum"));
+            boolean wasSeen = ensemble.holds("/unknown");
+            ensemble.write("/after");
+
+            assertEquals(0, shell("cp pool/image copy").code());
+            ensemble.stop(1);
+            assertEquals(0, shell("umount host-1 && mount -o loop copy host-1").code());
+            ensemble.up(1);
+            assertTrue(ensemble.holds("/before") && ensemble.holds("/after"));
+            assertEquals(wasSeen, ensemble.holds("/unknown"));
+            assertFalse(ensemble.failure.isDone());
+        } finally {
+            var unused = shell("umount host-1; umount pool");
         }
     }
 

@@ -129,6 +129,19 @@ class MemberRecoveryTest {
         assertEquals(size, Files.size(file("log.100000001")));
     }
 
+    // The first start cuts off the zeros at the end, so only a write can change the file's time at the second.
+    @Test
+    void shouldWriteTheNewestLogAgainAtEveryStart() throws IOException {
+        var unused = reopen();
+        Path log = file("log.100000001");
+        byte[] before = Files.readAllBytes(log);
+        Files.setLastModifiedTime(log, FileTime.fromMillis(0));
+
+        assertEquals(EPOCH + 3, reopen());
+        assertTrue(Files.getLastModifiedTime(log).toMillis() > 0, "the log was written");
+        assertTrue(Arrays.equals(before, Files.readAllBytes(log)));
+    }
+
     @Test
     void shouldReplayAWholeLogWhoseFirstSnapshotIsEmpty() throws IOException {
         Files.write(file("snapshot.0"), new byte[0]);
@@ -238,6 +251,22 @@ class MemberRecoveryTest {
             Files.write(path, stored.put("bornMs", bornMs + 1).toBytes());
             assertEquals(bornMs == 0 ? identity : identity.with(Identity.Copy.SUSPECTED), file.read());
         }
+    }
+
+    @Test
+    void shouldWaitForTheDiskOnlyIfTheDirectoryCanBeWritten() {
+        IOException failed = new MemberFiles.WriteFailure(new IOException("Input/output error"));
+
+        assertTrue(MemberFailure.isDiskFault(failed, root));
+        assertFalse(MemberFailure.isDiskFault(failed, root.resolve("gone")));
+        assertFalse(MemberFailure.isDiskFault(new MemberFiles.Corrupt(new IOException("CRC check failed")), root));
+    }
+
+    @Test
+    void shouldWaitForTheDiskAlsoIfTheRepairFails() throws IOException {
+        Files.createDirectories(file("undeletable.tmp").resolve("content"));
+
+        assertTrue(MemberFailure.isDiskFault(assertThrows(IOException.class, this::reopen), root));
     }
 
     @Test
