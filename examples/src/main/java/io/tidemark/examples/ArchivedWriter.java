@@ -1,5 +1,6 @@
 package io.tidemark.examples;
 
+import io.tidemark.log.LogDurability;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
@@ -22,6 +23,7 @@ public final class ArchivedWriter {
     public static void main(String[] args) throws InterruptedException {
         var config = LogConfig.builder()
                 .remote(new PausableStore(Path.of(args[1]), Path.of(args[2])))
+                .durability(LogDurability.PAGE_CACHE) // one flush follows many appends
                 .cleanupPolicy(CleanupPolicy.NONE) // the archive keeps everything
                 .localRetentionBytes(256 << 10) // the disk keeps little more than what awaits upload
                 .segmentBytes(128 << 10)
@@ -50,6 +52,7 @@ public final class ArchivedWriter {
         for (int i = 0; i < RECORDS_PER_REPORT; i++) {
             log.append(valueAt(log.logEndOffset()));
         }
+        log.flush();
     }
 
     static byte[] valueAt(long offset) {

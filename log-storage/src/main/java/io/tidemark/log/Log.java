@@ -44,12 +44,18 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * try (Log log = Log.open(Path.of("orders"))) {
  *     long offset = log.append("customer-7".getBytes(UTF_8), "two pears".getBytes(UTF_8));
- *     log.flush(); // From here on, the record survives a power failure.
+ *     // From here on, the record survives a power failure.
  *     for (LogRecord record : log.read(offset, 100)) {
  *         System.out.println(record.offset() + " " + new String(record.value(), UTF_8));
  *     }
  * }
  * }</pre>
+ *
+ * <p><b>Durability.</b> By default, an append returns when its records are on disk; see {@link LogDurability}. Readers
+ * can see them earlier, unless they use {@link LogTail#flushedOnly()}. If an append throws a plain {@link
+ * StorageException}, the log may still have its records. If another thread closes the log during an append, the append
+ * either returns or stores nothing, unless the close fails. A concurrent truncation does not fail an append, even if it
+ * removes the records.
  *
  * <p><b>Threading.</b> Only the owner thread may append and truncate. The first thread to do so is the owner until it
  * ends or calls {@link #releaseOwnership()}. A log from {@link #open(Path)} or {@link #openShared} has no owner, so any
@@ -62,7 +68,7 @@ import org.jspecify.annotations.Nullable;
  * checkpoint interval} after its files were deleted or replaced, the log rejects writes until it is reopened (see
  * {@link #isFailed()}). A full disk does not fail the log; see {@link DiskFullException}.
  *
- * <p><b>Cost.</b> An append is one copy and a checksum; a read is a lookup. Neither allocates.
+ * <p><b>Cost.</b> Apart from its fsync, an append is one copy and a checksum; a read is a lookup. Neither allocates.
  *
  * <p><b>A full heap.</b> Maintenance is delayed. An {@link OutOfMemoryError} or {@link StackOverflowError} in a call
  * leaves no lock or partial batch, but can fail the log.
@@ -138,8 +144,9 @@ public final class Log implements AutoCloseable {
 
     /**
      * Opens or creates a standalone log with a single appending thread. The caller must call {@link #maintain()}
-     * periodically. Until the log is closed, the directory is locked against other processes and other users in this
-     * JVM. For appends from any thread and background maintenance, use {@link #openShared(Path, LogConfig)}.
+     * periodically, which also runs the flushes for {@link LogConfig#flushInterval()}. Until the log is closed, the
+     * directory is locked against other processes and other users in this JVM. For appends from any thread and
+     * background maintenance, use {@link #openShared(Path, LogConfig)}.
      *
      * <p>Appends take no lock. A write from a thread other than the owner throws {@link IllegalStateException}.
      *
@@ -427,18 +434,19 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Appends one record, in a batch of its own and in the latest epoch. Readers see it immediately; {@link #flush()}
-     * makes it survive a power failure. Owner thread, or any when the log was opened by {@link #open(Path)}.
+     * Appends one record, in a batch of its own and in the latest epoch. By default, it is on disk when this
+     * returns; see {@link LogDurability}. Owner thread, or any when the log was opened by {@link #open(Path)}.
      *
      * @param key the key, or null
      * @param value the value, or null for a tombstone
      * @return its offset
      * @throws InvalidBatchException if it is larger than {@link LogConfig#batchBytesMax()}; nothing was stored
      * @throws DiskFullException if there is no space; nothing was stored
-     * @throws StorageException if the log has failed
+     * @throws StorageException if the log has failed, or the flush did not succeed; the log may then have the records
      */
     public long append(byte @Nullable [] key, byte @Nullable [] value) {
-        return writes.append(NO_OFFSET, key, value);
+        final boolean isFsynced = prepareFlush();
+        return acknowledge(writes.append(NO_OFFSET, key, value), isFsynced);
     }
 
     /**
@@ -451,10 +459,11 @@ public final class Log implements AutoCloseable {
      * @throws IllegalStateException if it has no record
      * @throws InvalidBatchException if it is larger than {@link LogConfig#batchBytesMax()}; nothing was stored
      * @throws DiskFullException if there is no space; nothing was stored
-     * @throws StorageException if the log has failed
+     * @throws StorageException if the log has failed, or the flush did not succeed; the log may then have the records
      */
     public long append(BatchBuilder batch) {
-        return writes.append(NO_OFFSET, batch);
+        final boolean isFsynced = prepareFlush();
+        return acknowledge(writes.append(NO_OFFSET, batch), isFsynced);
     }
 
     /**
@@ -465,7 +474,7 @@ public final class Log implements AutoCloseable {
      * <p>A plain append can overtake the waiting calls. A waiting call notices within 100 ms that the log has failed,
      * or that another process has freed space.
      *
-     * @param timeout longest wait; zero does not wait
+     * @param timeout longest wait for space; zero does not wait
      * @throws DiskFullException if there is still no space after the timeout; nothing was stored
      * @throws InvalidBatchException at once, if the record alone exceeds {@link LogStoreConfig#bytesMax()}
      * @throws InterruptedException if the caller is interrupted while it waits; nothing was stored
@@ -474,14 +483,16 @@ public final class Log implements AutoCloseable {
      */
     public long appendWaiting(byte @Nullable [] key, byte @Nullable [] value, Duration timeout)
             throws InterruptedException {
-        return waitingAppends.append(key, value, timeout);
+        final boolean isFsynced = prepareFlush();
+        return acknowledge(waitingAppends.append(key, value, timeout), isFsynced);
     }
 
     /**
      * Like {@link #append(BatchBuilder)}, but waits for space; see {@link #appendWaiting(byte[], byte[], Duration)}.
      */
     public long appendWaiting(BatchBuilder batch, Duration timeout) throws InterruptedException {
-        return waitingAppends.append(batch, timeout);
+        final boolean isFsynced = prepareFlush();
+        return acknowledge(waitingAppends.append(batch, timeout), isFsynced);
     }
 
     /**
@@ -492,7 +503,8 @@ public final class Log implements AutoCloseable {
      */
     public long appendIf(long expectedOffset, byte @Nullable [] key, byte @Nullable [] value) {
         LogContext.requireOffset(expectedOffset);
-        return writes.append(expectedOffset, key, value);
+        final boolean isFsynced = prepareFlush();
+        return acknowledge(writes.append(expectedOffset, key, value), isFsynced);
     }
 
     /**
@@ -503,7 +515,25 @@ public final class Log implements AutoCloseable {
      */
     public long appendIf(long expectedOffset, BatchBuilder batch) {
         LogContext.requireOffset(expectedOffset);
-        return writes.append(expectedOffset, batch);
+        final boolean isFsynced = prepareFlush();
+        return acknowledge(writes.append(expectedOffset, batch), isFsynced);
+    }
+
+    /** Returns whether an append must be flushed. A stack that is too small for that is found before it is stored. */
+    private boolean prepareFlush() {
+        if (settings.config().durability() == LogDurability.PAGE_CACHE) {
+            return false;
+        }
+        Headroom.requireStack();
+        return true;
+    }
+
+    /** Runs outside the writer's lock, so that threads share an fsync. */
+    private long acknowledge(long offset, boolean isFsynced) {
+        if (isFsynced) {
+            flusher.flushAppended(offset);
+        }
+        return offset;
     }
 
     /**
@@ -537,25 +567,6 @@ public final class Log implements AutoCloseable {
     public void truncateFullyAndStartAt(long offset) {
         LogContext.requireOffset(offset);
         core.truncate(offset, true, this::lowerPositions);
-    }
-
-    /**
-     * Makes an {@link LogDurability#FSYNCED} log buffer appends until {@link #releaseAppends()}, so that one write
-     * covers many batches. Buffered batches are invisible to readers and fail together if the write fails. A flush on
-     * any thread writes them early, and the hold continues. Has no effect on other logs. Owner thread only.
-     */
-    public void holdAppends() {
-        writes.hold();
-    }
-
-    /**
-     * Writes the batches buffered since {@link #holdAppends()} and makes them visible, without an fsync. Owner thread
-     * only.
-     *
-     * @throws StorageException if the log has failed
-     */
-    public void releaseAppends() {
-        writes.release();
     }
 
     /**
@@ -713,8 +724,7 @@ public final class Log implements AutoCloseable {
     }
 
     /**
-     * Flushes the log to disk, with every earlier append, also a {@linkplain #holdAppends held} one. Thread-safe;
-     * blocks.
+     * Flushes the log to disk, with every earlier append. Thread-safe; blocks.
      *
      * @throws StorageException if the log has failed; recent writes may not be durable
      */

@@ -331,7 +331,7 @@ public record LogConfig(
             return set("retentionBytes");
         }
 
-        /** Sets how batches are written. */
+        /** Sets whether an append waits for the disk. The log does not store this setting. */
         public Builder durability(LogDurability value) {
             this.durability = value;
             return this;

@@ -1,17 +1,15 @@
 package io.tidemark.log;
 
-/** The way batches are written to disk. Neither mode loses data in a process crash. */
+/** When an append returns. In both modes, the record then survives a crash of the process. */
 public enum LogDurability {
     /**
-     * Small batches are copied to mapped memory, in tens of nanoseconds each, unless flushes are frequent. A power
-     * failure loses data not yet flushed by {@link Log#flush}, the {@link LogConfig} flush settings or the operating
-     * system.
+     * An append returns without waiting for the disk. A power failure loses the records that were not yet flushed by
+     * {@link Log#flush}, {@link Log#whenDurable} or maintenance, which flushes after {@link LogConfig#flushInterval()}.
      */
     PAGE_CACHE,
     /**
-     * For logs that are flushed every few batches. Batches are buffered and written with one call into preallocated
-     * blocks, whose allocation is fsynced in the background. The caller must call {@link Log#flush(long)} before
-     * acknowledging them.
+     * The default. An append returns when its records survive a power failure. A batch takes one fsync, and threads
+     * that append at the same time share one.
      */
     FSYNCED
 }

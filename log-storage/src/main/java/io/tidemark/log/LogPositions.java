@@ -110,7 +110,6 @@ public final class LogPositions {
         try (Mutex unused = enter()) {
             final Map<String, Long> positions = new TreeMap<>(read());
             requireNotTruncated(name, offset);
-            flusher.writeHeldBelow(offset);
             final long end = segments.view().endOffset();
             if (offset > end) {
                 throw new OffsetOutOfRangeException(log.partition().toString(), offset, segments.startOffset(), end);

@@ -580,7 +580,7 @@ public final class LogStore implements AutoCloseable {
 
     /**
      * Changes the settings of an open log. Has no effect if it is not open. Sizes apply from the next segment. The
-     * durability, the index settings and {@code timestampDifferenceMax} keep the values that the log was opened with,
+     * index settings and {@code timestampDifferenceMax} keep the values that the log was opened with,
      * and so does the size limit for appended batches.
      *
      * <p>A {@linkplain LogConfig stored setting} changes only if the configuration sets it, and the call then blocks

@@ -29,14 +29,14 @@ class AbandonTest {
     void shouldFindTheRecordsAndNoCleanStopWhenTheDirectoryWasAbandoned() {
         LogStore abandoned = LogStore.open(directory, LogStoreConfig.defaults());
         abandoned.replicas().life().beginIncarnation(1);
-        append(abandoned.openLog(NAME, TOPIC_ID, LogConfig.defaults()), 0, "a", "b");
+        append(abandoned.openLog(NAME, TOPIC_ID, Unflushed.CONFIG), 0, "a", "b");
         abandoned.abandon();
         abandoned.close();
 
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
             assertFalse(store.wasCleanlyStopped());
             assertEquals(1, store.replicas().life().beginIncarnation(2));
-            Log log = store.openLog(NAME, TOPIC_ID, LogConfig.defaults());
+            Log log = store.openLog(NAME, TOPIC_ID, Unflushed.CONFIG);
             assertEquals(List.of("0@0=a", "1@0=b"), records(log, 0));
         }
     }
@@ -48,7 +48,7 @@ class AbandonTest {
         disk.reboot("boot");
         LogStore failing = open(disk);
         failing.replicas().life().beginIncarnation(1);
-        Log log = failing.openLog(NAME, TOPIC_ID, LogConfig.defaults());
+        Log log = failing.openLog(NAME, TOPIC_ID, Unflushed.CONFIG);
         append(log, 0, "a");
         disk.failNth(FaultyFileSystem.Call.FORCE, 1, new IOException("Input/output error"));
         assertThrows(StorageException.class, () -> log.flush(1));

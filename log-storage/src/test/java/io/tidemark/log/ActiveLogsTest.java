@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how the maintenance of a large store treats active and idle logs. */
 class ActiveLogsTest {
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(4096).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(4096).build();
 
     private final List<Log> logs = new ArrayList<>();
     private LogStore store;

@@ -53,7 +53,7 @@ class AllocationTest {
     @Tag("both-modes")
     void shouldAppendWithoutGarbage() {
         for (final TimestampType type : TimestampType.values()) {
-            final LogConfig config = LogConfig.builder()
+            final LogConfig config = Unflushed.builder()
                     .segmentBytes(64 << 20)
                     .indexIntervalBytes(Integer.MAX_VALUE)
                     .timestampType(type)
@@ -73,7 +73,7 @@ class AllocationTest {
     // Batches of several KiB use a write call instead of the mapping.
     @Test
     void shouldAppendLargeBatchesWithoutGarbage() {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(1 << 30)
                 .extentBytes(64 << 20)
                 .indexIntervalBytes(Integer.MAX_VALUE)
@@ -104,7 +104,7 @@ class AllocationTest {
     void shouldAppendWithoutGarbageOnceTheLogHasItsSize() {
         final LogStoreConfig settings =
                 LogStoreConfig.builder().retentionInterval(Duration.ZERO).build();
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(1 << 20)
                 .indexIntervalBytes(1)
                 .retentionBytes(4 << 20)
@@ -143,7 +143,7 @@ class AllocationTest {
     void shouldRollWithLittleGarbage() {
         final LogStoreConfig settings =
                 LogStoreConfig.builder().retentionInterval(Duration.ZERO).build();
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(1 << 20)
                 .retentionBytes(1 << 20)
                 .build();
@@ -177,7 +177,7 @@ class AllocationTest {
                 .retentionInterval(Duration.ZERO)
                 .checkpointInterval(Duration.ZERO)
                 .build();
-        final LogConfig config = LogConfig.builder().segmentBytes(1 << 20).build();
+        final LogConfig config = Unflushed.builder().segmentBytes(1 << 20).build();
         // The clock does not advance, because the periodic check of the files allocates their names and attributes.
         try (LogStore store = LogStore.open(directory, settings, new SystemFileSystem(), () -> 0, () -> 0)) {
             for (int i = 0; i < 5; i++) {
@@ -204,7 +204,7 @@ class AllocationTest {
     @Test
     @Tag("both-modes")
     void shouldScanWithoutGarbage() {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             append(log, batch());
             final LogSlice slice = new LogSlice();
             final RecordBatch view = new RecordBatch();
@@ -221,7 +221,7 @@ class AllocationTest {
     @Test
     @Tag("both-modes")
     void shouldMoveACursorWithoutGarbage() {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults());
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG);
                 LogTail checked = log.tail(0);
                 LogTail inPlace = log.tail(0).inPlace()) {
             append(log, batch());

@@ -47,7 +47,7 @@ class AppendWithGapsTest {
     @Test
     void shouldKeepGapsBeforeBetweenAndAfterRecords() {
         final long far = Integer.MAX_VALUE;
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             assertEquals(0, append(log, batch(10, 2, 3, 7)));
             assertEquals(10, append(log, Buffers.wrap(LostBatch.encodeEmpty(0, far, -1))));
             assertEquals(10 + far, append(log, batch(2, 1)));
@@ -64,7 +64,7 @@ class AppendWithGapsTest {
 
     @Test
     void shouldRejectOffsetsThatDoNotRiseWithinTheBatch() {
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             for (final DirectBuffer batch :
                     List.of(batch(10, 3, 3), batch(10, 4, 2), batch(10, 2, 10), batch(1, 0, 1))) {
                 assertThrows(InvalidBatchException.class, () -> append(log, batch));
@@ -75,7 +75,7 @@ class AppendWithGapsTest {
 
     @Test
     void shouldRejectGapsInAnOrdinaryAppend() {
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             for (final DirectBuffer batch : List.of(batch(3, 0, 1), Buffers.wrap(LostBatch.encodeEmpty(0, 1, -1)))) {
                 assertThrows(
                         InvalidBatchException.class, () -> log.replica().append(batch, 0, batch.capacity(), 0, RULES));

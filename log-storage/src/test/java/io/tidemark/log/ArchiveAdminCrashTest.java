@@ -133,7 +133,7 @@ class ArchiveAdminCrashTest {
 
     private void check(LogStore logs, boolean isDetached) throws InterruptedException {
         final Log log = logs.openShared(
-                "log", isDetached ? LogConfig.defaults() : tiered(store).build());
+                "log", isDetached ? Unflushed.CONFIG : tiered(store).build());
         assertRecords(log, 0, isDetached ? 200 : 300);
         if (isDetached) {
             assertFalse(log.config().remote().isEnabled());

@@ -106,7 +106,7 @@ class ArchiveFaultTest {
         final LogStoreConfig limited =
                 LogStoreConfig.builder().bytesMax(1 << 20).build();
         try (Log log =
-                Log.openShared(directory, LogConfig.builder().remote(store).build(), limited)) {
+                Log.openShared(directory, Unflushed.builder().remote(store).build(), limited)) {
             store.use(DOWN);
             assertThrows(SizeLimitException.class, () -> append(log, 2_000));
             assertEquals(0, log.remoteStatus().localStartOffset());
@@ -180,7 +180,7 @@ class ArchiveFaultTest {
 
     @Test
     void shouldSweepWhatAFailedUploadLeft() throws Exception {
-        try (Log log = open("log", LogConfig.builder().remote(store))) {
+        try (Log log = open("log", Unflushed.builder().remote(store))) {
             final AtomicInteger puts = new AtomicInteger();
             store.objects().put("objects/notes.txt", new byte[1]);
             store.use((operation, key, request) -> {
@@ -476,7 +476,7 @@ class ArchiveFaultTest {
             spill(log, 40);
         }
         Files.writeString(directory.resolve("log/log-0").resolve(name), "garbage");
-        try (Log log = Log.open(directory.resolve("log"))) {
+        try (Log log = Unflushed.open(directory.resolve("log"))) {
             append(log, 1);
             assertEquals(205, log.upload(WAIT));
             assertRecords(log, 0, 205);
@@ -509,7 +509,7 @@ class ArchiveFaultTest {
 
     @Test
     void shouldNotUploadACorruptBatchUntilItIsSalvaged() throws Exception {
-        try (Log log = open("log", LogConfig.builder().remote(store))) {
+        try (Log log = open("log", Unflushed.builder().remote(store))) {
             append(log, 2);
             log.upload(WAIT);
             store.use(DOWN);
@@ -522,13 +522,13 @@ class ArchiveFaultTest {
                 segment,
                 bytes.replace("record 7 ", "record ? ").replace("record 12", "record ??"),
                 StandardCharsets.ISO_8859_1);
-        try (Log log = open("log", LogConfig.builder().remote(store))) {
+        try (Log log = open("log", Unflushed.builder().remote(store))) {
             assertFails(
                     RemoteStoreException.class,
                     "batch is corrupt",
                     () -> log.core().archive().upload(WAIT, true));
         }
-        final LogConfig.Builder salvaging = LogConfig.builder().remote(store).onCorruption(OnCorruption.SALVAGE);
+        final LogConfig.Builder salvaging = Unflushed.builder().remote(store).onCorruption(OnCorruption.SALVAGE);
         store.use(DOWN);
         try (Warnings warnings = new Warnings();
                 Log log = open("log", salvaging)) {

@@ -245,7 +245,7 @@ class ArchiveGraceTest {
         try (Warnings warnings = new Warnings();
                 Log log = Log.openShared(
                         directory.resolve("own"),
-                        LogConfig.builder().remote(store).build())) {
+                        Unflushed.builder().remote(store).build())) {
             upload(log, 100);
             final String first = dataKeys(store).get(0);
             upload(log, 1);

@@ -67,7 +67,7 @@ class ArchiveRestoreTest {
                         : MemoryObjectStore.HEALTHY)
                 .send(operation, key, request));
         assertEquals(List.of(7L, 500L), List.of(restored.startOffset(), restored.endOffset()));
-        try (Log log = open("new", LogConfig.builder().remote(store))) {
+        try (Log log = open("new", Unflushed.builder().remote(store))) {
             assertEquals(config.remote(), log.config().remote());
             assertEquals(CleanupPolicy.NONE, log.config().cleanupPolicy());
             assertEquals(Duration.ofDays(90), log.config().retentionAge());
@@ -106,7 +106,7 @@ class ArchiveRestoreTest {
         assertFails(RemoteStoreException.class, "has no archive", () -> remote.restore(directory.resolve("new")));
         assertFalse(Files.exists(directory.resolve("new")));
         open("log", small(store)).close();
-        try (Log log = open("other", LogConfig.builder())) {
+        try (Log log = open("other", Unflushed.builder())) {
             append(log, 1);
         }
         assertFails(
@@ -201,7 +201,7 @@ class ArchiveRestoreTest {
 
     @Test
     void shouldFenceNoLogWithADamagedCompactedArchiveAndSalvageTheOtherBlocks() throws Exception {
-        try (Log log = open("log", LogConfig.builder().remote(store).cleanupPolicy(CleanupPolicy.COMPACT))) {
+        try (Log log = open("log", Unflushed.builder().remote(store).cleanupPolicy(CleanupPolicy.COMPACT))) {
             for (int i = 0; i < 500; i++) {
                 log.append(value(i), value(i));
             }
@@ -239,7 +239,7 @@ class ArchiveRestoreTest {
     @Test
     void shouldTellARestoredReaderOfTombstonesThatItMissed() {
         final LogConfig.Builder local =
-                LogConfig.builder().cleanupPolicy(CleanupPolicy.COMPACT).tombstoneRetention(Duration.ZERO);
+                Unflushed.builder().cleanupPolicy(CleanupPolicy.COMPACT).tombstoneRetention(Duration.ZERO);
         try (Log log = open("log", local)) {
             log.append(value(0), value(0));
             log.positions().commit("mail", 1);
@@ -290,7 +290,7 @@ class ArchiveRestoreTest {
         assertTrue(remote.verify().isIntact());
         assertEquals(1_002, remote.restore(directory.resolve("new")).endOffset());
         store.use(DOWN);
-        try (Log log = open("new", LogConfig.builder().remote(store))) {
+        try (Log log = open("new", Unflushed.builder().remote(store))) {
             assertEquals(table, tableOf(log));
             // The archive was rewritten before or after the tombstone went.
             assertTrue(!log.read(1_001, 1).isEmpty() || log.tombstonesRemovedBelow() == 1_002);

@@ -71,7 +71,7 @@ class ArchiveSlowLinkTest {
     }
 
     private static LogConfig config(ObjectStore remote) {
-        return LogConfig.builder().remote(remote).build();
+        return Unflushed.builder().remote(remote).build();
     }
 
     private static void assertArchived(MemoryObjectStore target, long endOffset) {

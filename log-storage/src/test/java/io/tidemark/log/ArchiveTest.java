@@ -62,7 +62,7 @@ class ArchiveTest {
 
     @Test
     void shouldReadBatchesAndFindTimesWithoutALog() throws InterruptedException {
-        try (Log log = open(LogConfig.builder().remote(store));
+        try (Log log = open(Unflushed.builder().remote(store));
                 RemoteLog remote = RemoteLog.open(store)) {
             append(log, 4);
             log.upload(Archives.WAIT);
@@ -81,7 +81,7 @@ class ArchiveTest {
     @Test
     void shouldPassItsMessagesToAListener() {
         final Queue<String> messages = new ConcurrentLinkedQueue<>();
-        try (Log log = open(LogConfig.builder().remote(store));
+        try (Log log = open(Unflushed.builder().remote(store));
                 RemoteLog remote = RemoteLog.open(store)) {
             log.onRemoteMessage((level, message) -> messages.add(level + " " + message));
             remote.restore(directory.resolve("other"));
@@ -95,10 +95,10 @@ class ArchiveTest {
 
     @Test
     void shouldUploadAnExistingLogAndThenItsActiveSegmentWithinTheInterval() {
-        try (Log log = open(LogConfig.builder())) {
+        try (Log log = open(Unflushed.builder())) {
             append(log, 3);
         }
-        try (Log log = open(LogConfig.builder().remote(store).uploadInterval(Duration.ofMillis(10)))) {
+        try (Log log = open(Unflushed.builder().remote(store).uploadInterval(Duration.ofMillis(10)))) {
             await(() -> describe().endOffset() == 15);
             append(log, 1);
             log.positions().commit("mail", 18);
@@ -111,8 +111,8 @@ class ArchiveTest {
     @Test
     void shouldRememberADirectoryAndUploadAtClose() {
         final String archive = directory.resolve("archive").toString();
-        open(LogConfig.builder().remote(archive)).close();
-        try (Log log = Log.open(directory.resolve("log"))) {
+        open(Unflushed.builder().remote(archive)).close();
+        try (Log log = Unflushed.open(directory.resolve("log"))) {
             assertEquals(archive, log.config().remote().location());
             append(log, 2);
         }
@@ -176,14 +176,14 @@ class ArchiveTest {
     void shouldReadABatchThatIsTooLargeForTheHeapCopy() throws Exception {
         final byte[] large = new byte[5 << 20];
         new Random(1).nextBytes(large);
-        try (Log log = open(LogConfig.builder().remote(store).batchBytesMax(6 << 20))) {
+        try (Log log = open(Unflushed.builder().remote(store).batchBytesMax(6 << 20))) {
             log.append(large);
         }
         try (RemoteLog remote = RemoteLog.open(store)) {
             remote.restore(directory.resolve("new"));
         }
         try (Log log = Log.openShared(
-                directory.resolve("new"), LogConfig.builder().remote(store).build())) {
+                directory.resolve("new"), Unflushed.builder().remote(store).build())) {
             assertArrayEquals(large, log.read(0, 1).get(0).value());
         }
     }
@@ -269,7 +269,7 @@ class ArchiveTest {
 
     @Test
     void shouldTruncateOnlyRecordsThatAreNotUploaded() throws Exception {
-        try (Log log = open(LogConfig.builder().remote(store))) {
+        try (Log log = open(Unflushed.builder().remote(store))) {
             append(log, 2);
             log.upload(WAIT);
             append(log, 2);
@@ -279,16 +279,6 @@ class ArchiveTest {
             append(log, 1);
             assertEquals(15, log.upload(WAIT));
         }
-    }
-
-    @Test
-    void shouldUploadHeldAppendsAtClose() {
-        try (Log log = Log.openSingleWriter(
-                directory, small(store).durability(LogDurability.FSYNCED).build())) {
-            log.holdAppends();
-            log.append(value(0));
-        }
-        assertEquals(1, describe().endOffset());
     }
 
     @Test
@@ -350,7 +340,7 @@ class ArchiveTest {
         final Exception thrown = assertFails(
                 IllegalArgumentException.class,
                 "invalid remote location",
-                () -> LogConfig.builder().remote(location));
+                () -> Unflushed.builder().remote(location));
         assertFalse(thrown.toString().contains("hunter2"));
         assertNull(thrown.getCause());
     }
@@ -358,13 +348,13 @@ class ArchiveTest {
     @Test
     void shouldRejectSettingsThatCannotWork() throws Exception {
         final Class<IllegalArgumentException> invalid = IllegalArgumentException.class;
-        assertFails(invalid, "need an archive", () -> open(LogConfig.builder().localRetentionBytes(1)));
+        assertFails(invalid, "need an archive", () -> open(Unflushed.builder().localRetentionBytes(1)));
         assertFails(
-                invalid, "tidemark-remote-s3", () -> open(LogConfig.builder().remote("s3://bucket/a")));
-        assertFails(invalid, "outside", () -> open(LogConfig.builder().remote(directory + "/log/archive")));
-        assertFails(invalid, "no object store", () -> open(LogConfig.builder().remote("mine:orders")));
+                invalid, "tidemark-remote-s3", () -> open(Unflushed.builder().remote("s3://bucket/a")));
+        assertFails(invalid, "outside", () -> open(Unflushed.builder().remote(directory + "/log/archive")));
+        assertFails(invalid, "no object store", () -> open(Unflushed.builder().remote("mine:orders")));
         assertFails(invalid, "wholly local", () -> open(tiered(store).cleanupPolicy(CleanupPolicy.COMPACT)));
-        try (Log log = open(LogConfig.builder())) {
+        try (Log log = open(Unflushed.builder())) {
             assertFails(IllegalStateException.class, "no archive", log::remoteStatus);
         }
         try (Log log = open(tiered(store))) {
@@ -376,8 +366,8 @@ class ArchiveTest {
         try (LogStore logs = LogStore.open(directory.resolve("log"), EAGER)) {
             final TopicPartition name = new TopicPartition("log", 0);
             final UUID id = logs.topicIdOf(name).orElseThrow();
-            assertFails(invalid, "standalone", () -> logs.openLog(name, id, LogConfig.defaults()));
-            logs.openShared("b", LogConfig.defaults());
+            assertFails(invalid, "standalone", () -> logs.openLog(name, id, Unflushed.CONFIG));
+            logs.openShared("b", Unflushed.CONFIG);
             assertFails(
                     invalid,
                     "open log",

@@ -35,7 +35,7 @@ final class Archives {
     }
 
     static LogConfig.Builder small(ObjectStore store) {
-        return LogConfig.builder().remote(store).segmentBytes(16 << 10).batchBytesMax(16 << 10);
+        return Unflushed.builder().remote(store).segmentBytes(16 << 10).batchBytesMax(16 << 10);
     }
 
     static byte[] value(long offset) {

@@ -39,9 +39,9 @@ class BackgroundFlushTest {
     private static final UUID TOPIC = new UUID(5, 5);
     private static final int FLUSH_BYTES = 10_000;
     private static final LogConfig LARGE =
-            LogConfig.builder().segmentBytes(1 << 20).build();
+            Unflushed.builder().segmentBytes(1 << 20).build();
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(4096).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(4096).build();
 
     @TempDir(factory = MemoryDisk.class)
     Path root;
@@ -113,7 +113,7 @@ class BackgroundFlushTest {
     private static Log openWithLateFlushes(LogStore store) {
         store.replicas().flushOn(never -> {});
         return store.openLog(
-                ORDERS, TOPIC, LogConfig.builder().segmentBytes(1_500_000).build());
+                ORDERS, TOPIC, Unflushed.builder().segmentBytes(1_500_000).build());
     }
 
     private static void appendLarge(Log log) {
@@ -305,7 +305,7 @@ class BackgroundFlushTest {
                 LogStoreConfig.builder().flushBytes(8 << 20).build();
         try (LogStore store =
                 LogStore.open(large, config, new SystemFileSystem(), time.epochClock(), time.nanoClock())) {
-            final Log log = store.openLog(ORDERS, TOPIC, LogConfig.defaults());
+            final Log log = store.openLog(ORDERS, TOPIC, Unflushed.CONFIG);
             final List<Integer> flushedAtMs = new ArrayList<>();
             // 80 MB/s.
             for (int ms = 0; ms <= 5_750; ms += 250) {
@@ -327,7 +327,7 @@ class BackgroundFlushTest {
     void shouldFlushSoonAfterABurstHasEnded(@TempDir Path large) {
         try (LogStore store = LogStore.open(
                 large, LogStoreConfig.defaults(), new SystemFileSystem(), time.epochClock(), time.nanoClock())) {
-            final Log log = store.openLog(ORDERS, TOPIC, LogConfig.defaults());
+            final Log log = store.openLog(ORDERS, TOPIC, Unflushed.CONFIG);
             store.maintain();
             time.pass(Duration.ofMillis(250));
             for (int i = 0; i < 40; i++) {
@@ -511,7 +511,7 @@ class BackgroundFlushTest {
 
     @Test
     void shouldFlushARangeOnlyWhileTheSizeOfTheFileIsDurable() throws IOException {
-        final LogConfig config = LogConfig.builder().segmentBytes(2 << 20).build();
+        final LogConfig config = Unflushed.builder().segmentBytes(2 << 20).build();
         try (LogStore store = open("data", disk, FLUSH_BYTES)) {
             final Log log = logWithRangeDue(store, config);
             maintainForASecond(store);
@@ -574,7 +574,7 @@ class BackgroundFlushTest {
 
     @Test
     void shouldFlushAStandaloneLogByDefault() {
-        try (Log log = Log.open(root.resolve("standalone"))) {
+        try (Log log = Unflushed.open(root.resolve("standalone"))) {
             final byte[] value = new byte[512 << 10];
             // Maintenance may flush the very first append by itself, which must not leave too few bytes.
             log.append(value);

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class BackupTest {
     static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(4096).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(4096).build();
 
     @TempDir(factory = MemoryDisk.class)
     Path root;
@@ -182,7 +182,7 @@ class BackupTest {
 
     @Test
     void shouldCopyOnlyWhatIsNewAndRemoveOnlyItsOwnStaleFiles() throws IOException {
-        try (Log log = Log.open(source)) {
+        try (Log log = Unflushed.open(source)) {
             assertEquals(0, log.backup(backup).endOffset());
         }
         assertHolds(List.of(), backup);
@@ -217,7 +217,7 @@ class BackupTest {
     void shouldReadLittleOfALargeUnchangedLog() {
         final FaultyFileSystem disk = new FaultyFileSystem();
         try (Log log = Log.openSingleWriter(
-                source, LogConfig.builder().segmentBytes(4 << 20).build())) {
+                source, Unflushed.builder().segmentBytes(4 << 20).build())) {
             for (int i = 0; i < 70; i++) {
                 log.append(new byte[100_000]);
             }
@@ -356,7 +356,7 @@ class BackupTest {
         try (Log log = Log.openSingleWriter(source, SMALL)) {
             append(log, "a", 11);
             log.backup(backup);
-            try (Log opened = Log.open(backup)) {
+            try (Log opened = Unflushed.open(backup)) {
                 assertEquals(records(log), records(opened));
                 opened.positions().commit("drill", 5);
                 opened.deleteRecordsBefore(9);
@@ -366,7 +366,7 @@ class BackupTest {
             log.backup(backup);
             assertHolds(records(log), backup);
 
-            try (Log opened = Log.open(backup)) {
+            try (Log opened = Unflushed.open(backup)) {
                 assertEquals(Map.of(), opened.positions().all());
                 opened.truncateTo(truncates ? 12 : 13);
                 append(opened, "b", 1);
@@ -435,7 +435,7 @@ class BackupTest {
 
         delete(source);
         Log.backup(backup, source);
-        try (Log log = Log.open(source)) {
+        try (Log log = Unflushed.open(source)) {
             assertEquals(before, records(log));
             append(log, "a", 1);
             log.backup(backup);
@@ -521,11 +521,11 @@ class BackupTest {
         }
         delete(source);
         Log.backup(backup, source);
-        try (Log twin = Log.open(source)) {
+        try (Log twin = Unflushed.open(source)) {
             assertRejected(WriterFencedException.class, "remote reclaim", () -> twin.upload(TestDeadline.DEADLINE));
         }
         ArchiveAdmin.of(source).reclaim();
-        try (Log log = Log.open(source)) {
+        try (Log log = Unflushed.open(source)) {
             assertEquals(all, records(log));
             append(log, "a", 1);
             assertEquals(36, log.upload(TestDeadline.DEADLINE));
@@ -562,7 +562,7 @@ class BackupTest {
         Log.backup(source, backup);
         final Path unseen = Files.move(source, root.resolve("unseen"));
         final Map<Path, String> archive = contentOf(root.resolve("archive"));
-        try (Log drill = Log.open(backup)) {
+        try (Log drill = Unflushed.open(backup)) {
             assertEquals(3, records(drill).size());
             assertThrows(WriterFencedException.class, () -> drill.upload(TestDeadline.DEADLINE));
         }
@@ -570,7 +570,7 @@ class BackupTest {
         Files.move(unseen, source);
         corrupt(source, "deletedBelow");
         assertRejected(CorruptLogException.class, "open the log once while", () -> Log.backup(source, backup));
-        try (Log log = Log.open(source)) {
+        try (Log log = Unflushed.open(source)) {
             append(log, "a", 1);
             assertEquals(4, log.upload(TestDeadline.DEADLINE));
             assertEquals(4, log.backup(backup).endOffset());
@@ -726,7 +726,7 @@ class BackupTest {
         before.backup(backup);
         before.truncateTo(4);
         killed.abandon();
-        try (Log log = Log.open(source)) {
+        try (Log log = Unflushed.open(source)) {
             append(log, "b", 10);
             log.backup(backup);
             assertHolds(records(log), backup);

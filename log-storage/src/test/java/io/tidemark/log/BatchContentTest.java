@@ -132,7 +132,7 @@ class BatchContentTest {
             builder.append(record.timestamp(), remaining(record.key()), remaining(record.value()));
         }
         builder.build(12, (short) 3, -1);
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             final MutableDirectBuffer theirs = Buffers.wrap(array(marker));
             log.replica().append(theirs, 0, theirs.capacity(), 0);
             log.replica().append(builder.buffer(), 0, builder.length(), 0);
@@ -164,7 +164,7 @@ class BatchContentTest {
     // does, and the caller's bytes stay as they were.
     @Test
     void shouldStampTheTimeOfTheAppendAsKafkaDoes(@TempDir Path directory) {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .timestampType(io.tidemark.log.TimestampType.APPEND_TIME)
                 .build();
         final BatchBuilder builder = new BatchBuilder(1000);
@@ -285,7 +285,7 @@ class BatchContentTest {
         final byte[] good = built(builder);
         // length, attributes, timestampDelta, offsetDelta, keyLength "key", valueLength "value", headers, ...
         final List<String> problems = new ArrayList<>();
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             for (final int[] change : new int[][] {
                 {61, 1, 0},
                 {61, 0x7e, 0},

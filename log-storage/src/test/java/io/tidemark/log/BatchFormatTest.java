@@ -83,7 +83,7 @@ class BatchFormatTest {
     @Test
     void shouldRejectEveryFlippedByte(@TempDir Path directory) {
         final MutableDirectBuffer good = TestBatches.batch("one", "two", "three");
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             for (int i = 8; i < good.capacity(); i++) {
                 final byte[] flipped = new byte[good.capacity()];
                 good.getBytes(0, flipped);
@@ -108,13 +108,13 @@ class BatchFormatTest {
         final MutableDirectBuffer batch = TestBatches.batch("x".repeat(3000));
         final int size = batch.capacity();
         final LogConfig exact =
-                LogConfig.builder().segmentBytes(size).batchBytesMax(size).build();
+                Unflushed.builder().segmentBytes(size).batchBytesMax(size).build();
         try (Log log = Log.openSingleWriter(directory.resolve("exact"), exact)) {
             assertEquals(0, log.replica().append(batch, 0, size, 0));
             assertEquals(1, log.replica().append(batch, 0, size, 0));
         }
         final LogConfig less =
-                LogConfig.builder().segmentBytes(size).batchBytesMax(size - 1).build();
+                Unflushed.builder().segmentBytes(size).batchBytesMax(size - 1).build();
         try (Log log = Log.openSingleWriter(directory.resolve("less"), less)) {
             assertThrows(InvalidBatchException.class, () -> log.replica().append(batch, 0, size, 0));
         }
@@ -130,7 +130,7 @@ class BatchFormatTest {
         final byte[] array = new byte[1000];
         final MutableDirectBuffer inArray = Buffers.wrap(array, 10, 900);
         inArray.putBytes(3, batch, 0, batch.capacity());
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             assertEquals(0, log.replica().append(shifted, 50, batch.capacity(), 0));
             assertEquals(1, log.replica().append(inArray, 3, batch.capacity(), 0));
             assertEquals(2, TestBatches.records(log, 0).size());

@@ -161,7 +161,7 @@ class CheckedRestoreTest {
     void shouldNameTheOptionAndRestoreANamedLogWithIt() throws Exception {
         write();
         try (LogStore logs = LogStore.open(directory.resolve("logs"), EAGER)) {
-            append(logs.openShared("other", LogConfig.defaults()), 1);
+            append(logs.openShared("other", Unflushed.CONFIG), 1);
             assertFails(
                     WriterFencedException.class, "restoreIfEmpty", () -> logs.openShared("orders", plain().build()));
             final Log log = logs.openShared("orders", restoring().build());
@@ -189,7 +189,7 @@ class CheckedRestoreTest {
         assertFails(
                 IllegalArgumentException.class,
                 "needs the location",
-                () -> open("new", LogConfig.builder().restoreIfEmpty(true)));
+                () -> open("new", Unflushed.builder().restoreIfEmpty(true)));
         store.objects().put("manifest", manifest);
         try (Log log = open("new", restoring())) {
             assertRecords(log, 0, 1_500);

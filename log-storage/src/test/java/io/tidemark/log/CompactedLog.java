@@ -31,7 +31,7 @@ final class CompactedLog implements AutoCloseable {
     final List<String> appended = new ArrayList<>();
 
     final BatchBuilder builder = new BatchBuilder(4096);
-    final LogConfig.Builder config = LogConfig.builder()
+    final LogConfig.Builder config = Unflushed.builder()
             .cleanupPolicy(CleanupPolicy.COMPACT)
             .segmentBytes(1024)
             .batchBytesMax(1024)

@@ -135,7 +135,7 @@ class CompressionTest {
         final byte[] bytes = array(kafka.buffer());
         final List<String> expected = linesOfKafka(bytes);
         assertEquals(300, expected.size());
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             // Appending as leader opens the batch and checks its records.
             log.replica().append(Buffers.wrap(bytes), 0, bytes.length, 0);
             log.forEachBatch(0, 300, batch -> {
@@ -179,7 +179,7 @@ class CompressionTest {
         builder.build(-1, (short) -1, -1);
         final RecordBatch batch = new RecordBatch().wrap(builder.buffer(), 0, builder.length());
         assertTrue(batch.records().next());
-        try (Log log = Log.openSingleWriter(directory.resolve("exact"), LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory.resolve("exact"), Unflushed.CONFIG)) {
             assertEquals(0, log.replica().append(builder.buffer(), 0, builder.length(), 0));
         }
         builder.reset();
@@ -190,7 +190,7 @@ class CompressionTest {
         final InvalidBatchException rejected = assertThrows(InvalidBatchException.class, batch::records);
         assertTrue(
                 String.valueOf(rejected.getMessage()).contains("decompressedBytesMax=67108864"), rejected.getMessage());
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             assertThrows(
                     InvalidBatchException.class, () -> log.replica().append(builder.buffer(), 0, builder.length(), 0));
             assertEquals(0, log.logEndOffset());
@@ -261,7 +261,7 @@ class CompressionTest {
         final CRC32C crc = new CRC32C();
         crc.update(bytes, 21, bytes.length - 21);
         batch.putInt(17, (int) crc.getValue(), ByteOrder.BIG_ENDIAN);
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             final InvalidBatchException rejected = assertThrows(
                     InvalidBatchException.class, () -> log.replica().append(batch, 0, bytes.length, 0));
             assertTrue(String.valueOf(rejected.getMessage()).contains("field=maxTimestamp"), rejected.getMessage());
@@ -274,7 +274,7 @@ class CompressionTest {
 
         public static void main(String[] arguments) {
             for (final Compression compression : Compression.values()) {
-                try (Log log = Log.openSingleWriter(Path.of(arguments[0], compression.label()), LogConfig.defaults())) {
+                try (Log log = Log.openSingleWriter(Path.of(arguments[0], compression.label()), Unflushed.CONFIG)) {
                     final BatchBuilder builder = new BatchBuilder(10_000).compression(compression);
                     builder.append(1, null, new byte[5000]);
                     builder.build(-1, (short) -1, -1);

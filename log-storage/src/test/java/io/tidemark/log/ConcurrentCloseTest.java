@@ -69,7 +69,7 @@ class ConcurrentCloseTest {
     @ValueSource(booleans = {false, true})
     void shouldWaitForTheFirstCloseOfALog(boolean isShared) throws Exception {
         final StalledFileSystem disk = stalledAt("tidemark.clean-stop");
-        final Log log = StandaloneLogs.open(open(disk.fileSystem()), LogConfig.defaults(), isShared);
+        final Log log = StandaloneLogs.open(open(disk.fileSystem()), Unflushed.CONFIG, isShared);
         assertWaits(disk, log::close, log::close);
     }
 
@@ -78,7 +78,7 @@ class ConcurrentCloseTest {
     void shouldWaitForTheFirstCloseOfAStore(boolean abandons) throws Exception {
         final StalledFileSystem disk = stalledAt("tidemark.clean-stop");
         final LogStore store = open(disk.fileSystem());
-        store.openLog(ORDERS, TOPIC, LogConfig.defaults());
+        store.openLog(ORDERS, TOPIC, Unflushed.CONFIG);
         assertWaits(disk, store::close, abandons ? store::abandon : store::close);
     }
 
@@ -86,14 +86,14 @@ class ConcurrentCloseTest {
     void shouldWaitForALogThatIsBeingOpened() throws Exception {
         final StalledFileSystem disk = stalledAt("00000000000000000000.log");
         final LogStore store = open(disk.fileSystem());
-        assertWaits(disk, () -> store.openLog(ORDERS, TOPIC, LogConfig.defaults()), store::close);
+        assertWaits(disk, () -> store.openLog(ORDERS, TOPIC, Unflushed.CONFIG), store::close);
     }
 
     @Test
     void shouldCloseFromAListenerWhileAnotherThreadCloses() throws Exception {
         final LogStore store = open(new SystemFileSystem());
         final LogConfig config =
-                LogConfig.builder().segmentAge(Duration.ofHours(1)).build();
+                Unflushed.builder().segmentAge(Duration.ofHours(1)).build();
         store.openLog(ORDERS, TOPIC, config).append(new byte[1]);
         final AtomicReference<FutureTask<Boolean>> other = new AtomicReference<>();
         store.onOwnerWork(log -> {

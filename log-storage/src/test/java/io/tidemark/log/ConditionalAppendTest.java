@@ -40,18 +40,16 @@ class ConditionalAppendTest {
     }
 
     @Test
-    void shouldCountBufferedBatchesAndKeepARejectedBuilder(@TempDir Path dir) {
+    void shouldKeepARejectedBuilder(@TempDir Path dir) {
         try (Log log = Log.openSingleWriter(
-                dir, LogConfig.builder().durability(LogDurability.FSYNCED).build())) {
+                dir, Unflushed.builder().durability(LogDurability.FSYNCED).build())) {
             BatchBuilder batch = new BatchBuilder(1024);
             batch.append(1, null, VALUE);
-            log.holdAppends();
             log.append(VALUE);
             assertThrows(OffsetMismatchException.class, () -> log.appendIf(0, batch));
             assertThrows(OffsetMismatchException.class, () -> log.appendIf(Long.MAX_VALUE, batch));
             assertThrows(IllegalArgumentException.class, () -> log.appendIf(-1, batch));
             assertEquals(1, log.appendIf(1, batch));
-            log.releaseAppends();
             assertEquals(2, log.read(0, 10).size());
         }
     }

@@ -34,7 +34,7 @@ class CopiedPositionsTest {
 
     private Log create(Map<String, Long> positions) {
         final Log log = Log.openShared(
-                root.resolve("data"), LogConfig.builder().retentionAge(AGE).build());
+                root.resolve("data"), Unflushed.builder().retentionAge(AGE).build());
         for (int i = 0; i < 10; i++) {
             log.append(new byte[10]);
         }

@@ -33,7 +33,7 @@ class CorruptReadTest {
     private static final int CASES =
             Integer.getInteger("tidemark.corruptReads", Boolean.getBoolean("tidemark.long") ? 500 : 10);
     private static final LogConfig.Builder CONFIG =
-            LogConfig.builder().segmentBytes(1536).batchBytesMax(1024).indexIntervalBytes(300);
+            Unflushed.builder().segmentBytes(1536).batchBytesMax(1024).indexIntervalBytes(300);
 
     @TempDir(factory = MemoryDisk.class)
     Path root;
@@ -279,7 +279,7 @@ class CorruptReadTest {
 
     @Test
     void shouldNoticeAnOffsetThatChangesAfterItsAppend() throws IOException {
-        try (Log log = Log.open(root)) {
+        try (Log log = Unflushed.open(root)) {
             for (int i = 0; i < 100; i++) {
                 SmallLog.append(log, 1, "k");
             }

@@ -38,7 +38,7 @@ class CorruptionAdviceTest {
     private static final int BATCH_BYTES = 108;
     /** Each segment has nine records. */
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(1024).batchBytesMax(512).build();
+            Unflushed.builder().segmentBytes(1024).batchBytesMax(512).build();
 
     private static final String FIRST = segment(0);
     private static final String MIDDLE = segment(18);

@@ -3,11 +3,8 @@ package io.tidemark.log;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem;
-import io.tidemark.testing.Sampled;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Crashes scripts of all log and directory operations at every I/O step, then crashes the recovery too. Every possible
@@ -106,11 +103,9 @@ class CrashTest {
 
     // D-01, D-02, D-05, D-06, D-07, D-08, D-09, D-11, D-13, ST-06, ST-33: at any step, a process crash loses nothing,
     // and a power failure leaves a prefix with all flushed records. Recovery is idempotent.
-    @ParameterizedTest
-    @EnumSource
-    @Sampled
-    void shouldRecoverFromACrashAtEveryStep(LogDurability durability) {
-        final CrashWalk walk = walk(CrashTest::everything, durability, 1, 1);
+    @Test
+    void shouldRecoverFromACrashAtEveryStep() {
+        final CrashWalk walk = walk(CrashTest::everything, 1, 1);
         assertTrue(walk.points.get() > 300 / CrashWalk.STEPS, () -> "points=" + walk.points);
     }
 
@@ -142,7 +137,7 @@ class CrashTest {
     @Test
     @Tag("sample-crash")
     void shouldRecoverFromACrashAtEveryStepWithBatchesOfAllSizes() {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(32 * 1024)
                 .batchBytesMax(8 * 1024)
                 .retentionAge(LogConfig.FOREVER)
@@ -177,7 +172,7 @@ class CrashTest {
     // D-01, D-07: a flush of the written range covers every record below the flushed offset.
     @Test
     void shouldRecoverFromACrashAtEveryStepOfBackgroundFlushes() {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(16 * 1024)
                 .batchBytesMax(1024)
                 .retentionAge(LogConfig.FOREVER)
@@ -193,36 +188,30 @@ class CrashTest {
 
     // D-10, D-14, ST-12, ST-32: records that are deleted go from the oldest on, and never above the high watermark; a
     // log that was deleted does not come back.
-    @ParameterizedTest
-    @EnumSource
-    @Sampled
-    void shouldRecoverFromACrashAtEveryStepOfEveryDeletion(LogDurability durability) {
-        final CrashWalk walk = walk(CrashTest::shrinking, durability, 1, 1);
+    @Test
+    void shouldRecoverFromACrashAtEveryStepOfEveryDeletion() {
+        final CrashWalk walk = walk(CrashTest::shrinking, 1, 1);
         assertTrue(walk.points.get() > 200 / CrashWalk.STEPS, () -> "points=" + walk.points);
     }
 
     // D-01: recovery itself may be stopped at any of its steps: at some of them, by the seed, or at each with
     // -Dtidemark.long=true (tens of thousands, a minute).
-    @ParameterizedTest
-    @EnumSource
-    @Sampled(first = 2)
-    void shouldRecoverFromACrashAtEveryStepOfEveryRecovery(LogDurability durability) {
-        final CrashWalk walk =
-                walk(CrashTest::briefly, durability, 1, Boolean.getBoolean(WHOLE) ? Integer.MAX_VALUE : 3);
+    @Test
+    void shouldRecoverFromACrashAtEveryStepOfEveryRecovery() {
+        final CrashWalk walk = walk(CrashTest::briefly, 1, Boolean.getBoolean(WHOLE) ? Integer.MAX_VALUE : 3);
         assertTrue(walk.secondPoints.get() > 500 / CrashWalk.STEPS, () -> "secondPoints=" + walk.secondPoints);
     }
 
-    private CrashWalk walk(CrashScript.Steps steps, LogDurability durability, int powerImages, int secondCrashes) {
+    private CrashWalk walk(CrashScript.Steps steps, int powerImages, int secondCrashes) {
         System.err.println(
                 "seed=" + seed + "; replay: mvn -pl log-storage test -Dtest=CrashTest -D" + SEED + "=" + seed);
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(4096)
                 .batchBytesMax(1024)
                 .indexIntervalBytes(200)
                 .indexBytes(4096)
                 // A disk in memory does not know when a file was changed.
                 .retentionAge(LogConfig.FOREVER)
-                .durability(durability)
                 .build();
         final CrashWalk walk = new CrashWalk(seed, config, powerImages, secondCrashes);
         walk.run(steps);

@@ -35,7 +35,7 @@ class DamageAfterOperatorTest {
     private static final int RECORDS = 100;
     private static final int SECTOR_BYTES = 512;
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(1024).build();
     private static final LogStoreConfig STORE =
             LogStoreConfig.builder().reserveBytes(0).build();
 

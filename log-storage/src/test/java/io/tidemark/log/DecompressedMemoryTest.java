@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class DecompressedMemoryTest {
     private static final int HUGE = Compression.DECOMPRESSED_BYTES_MAX - 200;
-    private static final LogConfig CONFIG = LogConfig.builder()
+    private static final LogConfig CONFIG = Unflushed.builder()
             .cleanupPolicy(CleanupPolicy.COMPACT)
             .segmentBytes(16 << 20)
             .batchBytesMax(8 << 20)

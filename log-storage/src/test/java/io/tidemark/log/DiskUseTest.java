@@ -25,7 +25,7 @@ class DiskUseTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(1, 1);
     private static final LogConfig FOREVER =
-            LogConfig.builder().retentionAge(LogConfig.FOREVER).build();
+            Unflushed.builder().retentionAge(LogConfig.FOREVER).build();
 
     @TempDir(factory = MemoryDisk.class)
     Path root;
@@ -77,7 +77,7 @@ class DiskUseTest {
     void shouldKeepRetentionBytesAndAQuarterMore() {
         try (LogStore store = openStore(1L << 40)) {
             final Log log = store.openLog(
-                    ORDERS, TOPIC, LogConfig.builder().retentionBytes(4 * MIB).build());
+                    ORDERS, TOPIC, Unflushed.builder().retentionBytes(4 * MIB).build());
             for (int i = 0; i < 20; i++) {
                 append(log, 5);
                 maintain(store::maintain);

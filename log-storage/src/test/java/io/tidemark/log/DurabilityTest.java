@@ -1,7 +1,6 @@
 package io.tidemark.log;
 
 import static io.tidemark.log.TestBatches.append;
-import static io.tidemark.log.TestBatches.batch;
 import static io.tidemark.log.TestBatches.records;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -9,11 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.log.io.FileSystem;
+import io.tidemark.log.io.ForwardingFileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.StalledFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
-import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.testing.MemoryDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,12 +28,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import org.agrona.MutableDirectBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When batches are on the disk, by either of the two ways to write them, and what happens when they cannot be. */
 @Tag("windows")
@@ -47,16 +46,24 @@ class DurabilityTest {
     private final TestTime time = new TestTime();
     private FaultyFileSystem fileSystem = new FaultyFileSystem();
 
-    private LogStore open(Path directory) {
-        return LogStore.open(directory, LogStoreConfig.defaults(), fileSystem, time.epochClock(), time.nanoClock());
+    private boolean flushesMappings = true;
+
+    private FileSystem platformOf(FileSystem disk) {
+        return new ForwardingFileSystem(disk) {
+            @Override
+            public boolean flushesMappings() {
+                return flushesMappings;
+            }
+        };
     }
 
-    private static LogConfig.Builder small(LogDurability durability) {
-        return LogConfig.builder()
-                .segmentBytes(4096)
-                .batchBytesMax(2048)
-                .indexIntervalBytes(200)
-                .durability(durability);
+    private LogStore open(Path directory) {
+        return LogStore.open(
+                directory, LogStoreConfig.defaults(), platformOf(fileSystem), time.epochClock(), time.nanoClock());
+    }
+
+    private static LogConfig.Builder small() {
+        return Unflushed.builder().segmentBytes(4096).batchBytesMax(2048).indexIntervalBytes(200);
     }
 
     private static List<String> lines(int from, int to) {
@@ -73,9 +80,10 @@ class DurabilityTest {
 
     // Both ways give the same log: visible at once, found by every offset, over rolls, truncations and restarts.
     @ParameterizedTest
-    @EnumSource
-    void shouldWriteTheSameLogOnEitherPath(LogDurability durability) {
-        final LogConfig config = small(durability).build();
+    @ValueSource(booleans = {false, true})
+    void shouldWriteTheSameLogOnEitherPath(boolean isMapped) {
+        flushesMappings = isMapped;
+        final LogConfig config = small().build();
         try (LogStore store = open(root)) {
             final Log log = store.openLog(ORDERS, TOPIC, config);
             for (int i = 0; i < 120; i++) {
@@ -101,55 +109,18 @@ class DurabilityTest {
         }
     }
 
-    // Buffered batches get offsets immediately, are invisible to readers until written, and take one write per segment.
     @Test
-    void shouldWriteGatheredBatchesByOneCall() {
+    void shouldWriteEveryBatchWithACallIfFsyncsMaySkipMappings() {
+        flushesMappings = false;
         try (LogStore store = open(root)) {
-            final Log log =
-                    store.openLog(ORDERS, TOPIC, small(LogDurability.FSYNCED).build());
-            append(log, 0, value(0));
-            log.holdAppends();
-            fileSystem.failNth(Call.WRITE, 1, new IOException("written too early"));
-            for (int i = 1; i < 20; i++) {
-                assertEquals(i, append(log, 0, value(i)));
+            final Log log = store.openLog(ORDERS, TOPIC, Unflushed.CONFIG);
+            for (int i = 0; i < 100; i++) {
+                final long writes = fileSystem.calls(Call.WRITE);
+                log.append(new byte[i % 10 == 0 ? 40_000 : 10]);
+                assertTrue(fileSystem.calls(Call.WRITE) > writes, "record=" + i);
+                store.maintain();
             }
-            log.replica().startEpoch(3);
-            assertEquals(1, log.logEndOffset());
-            assertEquals(lines(0, 1), records(log, 0));
-            fileSystem.heal();
-            fileSystem.failNth(Call.WRITE, 2, new IOException("written by more than one call"));
-            log.releaseAppends();
-            assertEquals(lines(0, 20), records(log, 0));
-            assertEquals(new EpochEnd(0, 20), log.replica().endOffsetForEpoch(2));
-            fileSystem.heal();
-            log.holdAppends();
-            for (int i = 20; i < 60; i++) {
-                final MutableDirectBuffer next = batch(value(i));
-                assertEquals(i, log.replica().append(next, 0, next.capacity(), 3));
-            }
-            assertTrue(log.logEndOffset() > 20 && log.logEndOffset() < 60, "end=" + log.logEndOffset());
-            log.releaseAppends();
-            assertEquals(60, log.logEndOffset());
-            assertEquals(60, records(log, 0).size());
-        }
-    }
-
-    // A log that is held when it is truncated or closed loses nothing.
-    @Test
-    void shouldWriteWhatIsHeldBeforeAnythingElse() {
-        final LogConfig config = small(LogDurability.FSYNCED).build();
-        try (LogStore store = open(root)) {
-            final Log log = store.openLog(ORDERS, TOPIC, config);
-            log.holdAppends();
-            for (int i = 0; i < 10; i++) {
-                append(log, 0, value(i));
-            }
-            assertEquals(7, log.truncateTo(7));
-            log.holdAppends();
-            append(log, 0, value(7));
-        }
-        try (LogStore store = open(root)) {
-            assertEquals(lines(0, 8), records(store.openLog(ORDERS, TOPIC, config), 0));
+            assertEquals(100, log.read(0, 1000).size());
         }
     }
 
@@ -157,38 +128,35 @@ class DurabilityTest {
     // good.
     @Test
     void shouldStopPermanentlyWhenAWriteFails() throws IOException {
-        final LogConfig config = small(LogDurability.FSYNCED).build();
-        for (final IOException failure : List.of(new IOException("injected"), new NoSpaceException("injected"))) {
-            final Path directory = root.resolve(failure.getClass().getSimpleName());
-            fileSystem = new FaultyFileSystem();
-            try (LogStore store = open(directory)) {
-                final Log log = store.openLog(ORDERS, TOPIC, config);
-                for (int i = 0; i < 4; i++) {
-                    append(log, 0, value(i));
-                }
-                log.flush();
-                fileSystem.failNth(Call.WRITE, 1, failure);
-                assertThrows(StorageException.class, () -> append(log, 0, value(4)));
-                for (int i = 5; i < 10; i++) {
-                    final StorageException error = assertThrows(StorageException.class, () -> append(log, 0, "later"));
-                    assertTrue(String.valueOf(error.getMessage()).contains("rejects writes"), error.getMessage());
-                }
-                assertTrue(log.isFailed());
-                assertThrows(StorageException.class, log::flush);
-                assertThrows(StorageException.class, () -> log.truncateTo(1));
-                assertThrows(StorageException.class, () -> log.deleteRecordsBefore(1));
-                assertEquals(lines(0, 4), records(log, 0));
-                assertEquals(4, log.logEndOffset());
-                log.close();
-                // After a recovery in the same process, the log is usable again.
-                final Log again = store.openLog(ORDERS, TOPIC, config);
-                assertEquals(lines(0, 4), records(again, 0));
-                assertEquals(4, append(again, 0, value(4)));
+        flushesMappings = false;
+        final LogConfig config = small().build();
+        try (LogStore store = open(root)) {
+            final Log log = store.openLog(ORDERS, TOPIC, config);
+            for (int i = 0; i < 4; i++) {
+                append(log, 0, value(i));
             }
-            try (LogStore store = open(directory)) {
-                assertFalse(store.wasCleanlyStopped());
-                assertEquals(lines(0, 5), records(store.openLog(ORDERS, TOPIC, config), 0));
+            log.flush();
+            fileSystem.failNth(Call.WRITE, 1, new IOException("injected"));
+            assertThrows(StorageException.class, () -> append(log, 0, value(4)));
+            for (int i = 5; i < 10; i++) {
+                final StorageException error = assertThrows(StorageException.class, () -> append(log, 0, "later"));
+                assertTrue(String.valueOf(error.getMessage()).contains("rejects writes"), error.getMessage());
             }
+            assertTrue(log.isFailed());
+            assertThrows(StorageException.class, log::flush);
+            assertThrows(StorageException.class, () -> log.truncateTo(1));
+            assertThrows(StorageException.class, () -> log.deleteRecordsBefore(1));
+            assertEquals(lines(0, 4), records(log, 0));
+            assertEquals(4, log.logEndOffset());
+            log.close();
+            // After a recovery in the same process, the log is usable again.
+            final Log again = store.openLog(ORDERS, TOPIC, config);
+            assertEquals(lines(0, 4), records(again, 0));
+            assertEquals(4, append(again, 0, value(4)));
+        }
+        try (LogStore store = open(root)) {
+            assertFalse(store.wasCleanlyStopped());
+            assertEquals(lines(0, 5), records(store.openLog(ORDERS, TOPIC, config), 0));
         }
     }
 
@@ -220,9 +188,14 @@ class DurabilityTest {
                 fileSystem,
                 StalledFileSystem.Call.WRITE,
                 path -> isStalling.get() && path.toString().endsWith(".log"));
-        final LogConfig config = small(LogDurability.FSYNCED).build();
+        flushesMappings = false;
+        final LogConfig config = small().build();
         try (LogStore store = LogStore.open(
-                root, LogStoreConfig.defaults(), stalled.fileSystem(), time.epochClock(), time.nanoClock())) {
+                root,
+                LogStoreConfig.defaults(),
+                platformOf(stalled.fileSystem()),
+                time.epochClock(),
+                time.nanoClock())) {
             final Log log = store.openShared("orders", config);
             // Preallocation could meet the stall or the failure first.
             store.cycles().stopBackground();
@@ -272,7 +245,7 @@ class DurabilityTest {
     // rewrites them before reporting them durable.
     @Test
     void shouldWriteAgainWhatAFailedFsyncMayHaveDropped() throws IOException {
-        final LogConfig config = small(LogDurability.PAGE_CACHE).build();
+        final LogConfig config = small().build();
         LogStore store = open(root);
         Log log = store.openLog(ORDERS, TOPIC, config);
         for (int i = 0; i < 100; i++) {
@@ -306,7 +279,7 @@ class DurabilityTest {
     // recovery treats it as torn and drops the later segments.
     @Test
     void shouldFsyncTheTrimmingOfASegmentWithWhatFollowsIt() throws IOException {
-        final LogConfig config = small(LogDurability.PAGE_CACHE).build();
+        final LogConfig config = small().build();
         final Path image = root.resolveSibling(root.getFileName() + "-image");
         try (LogStore store = open(root)) {
             final Log log = store.openLog(ORDERS, TOPIC, config);
@@ -328,8 +301,7 @@ class DurabilityTest {
     // Maintenance flushes by record count and by time, but never flushes an idle log.
     @Test
     void shouldFlushByRecordsAndByTime() {
-        final LogConfig config = small(LogDurability.PAGE_CACHE)
-                .segmentBytes(1 << 20)
+        final LogConfig config = small().segmentBytes(1 << 20)
                 .flushRecords(10)
                 .flushInterval(Duration.ofSeconds(3))
                 .build();
@@ -362,10 +334,8 @@ class DurabilityTest {
     @Test
     void shouldServeManyFlushesByFewFsyncs() throws InterruptedException {
         try (LogStore store = open(root)) {
-            final Log log = store.openLog(
-                    ORDERS,
-                    TOPIC,
-                    small(LogDurability.FSYNCED).segmentBytes(1 << 20).build());
+            final Log log =
+                    store.openLog(ORDERS, TOPIC, small().segmentBytes(1 << 20).build());
             final long before = fileSystem.calls(Call.FORCE);
             for (int i = 0; i < 40; i++) {
                 append(log, 0, value(i));
@@ -400,11 +370,12 @@ class DurabilityTest {
         }
     }
 
-    // D-01, D-05: with buffered appends, a crash at any step leaves a prefix with all flushed records.
+    // D-01, D-05: with writes through the channel, a crash at any step leaves a prefix with all flushed records.
     @Test
     @Tag("slow")
-    void shouldRecoverGatheredBatchesFromACrashAtEveryStep() throws IOException {
-        final LogConfig config = small(LogDurability.FSYNCED).build();
+    void shouldRecoverWrittenBatchesFromACrashAtEveryStep() throws IOException {
+        flushesMappings = false;
+        final LogConfig config = small().build();
         for (int step = 1; ; step += CrashWalk.STEPS) {
             final Path directory = root.resolve("step-" + step);
             fileSystem = new FaultyFileSystem();
@@ -415,13 +386,10 @@ class DurabilityTest {
             try (LogStore store = open(directory)) {
                 final Log log = store.openLog(ORDERS, TOPIC, config);
                 while (appended < 36) {
-                    log.holdAppends();
                     for (int i = 0; i < 6; i++) {
-                        append(log, 0, value(appended));
-                        appended++;
+                        append(log, 0, value(appended++));
+                        written = appended;
                     }
-                    log.releaseAppends();
-                    written = appended;
                     log.flush(written);
                     flushed = written;
                     store.maintain();
@@ -455,7 +423,7 @@ class DurabilityTest {
     // ST-09: a start on a full disk fails and leaves no marker of a clean stop; the one after it recovers everything.
     @Test
     void shouldNotStopCleanlyAfterAStartOnAFullDisk() throws IOException {
-        final LogConfig config = small(LogDurability.PAGE_CACHE).build();
+        final LogConfig config = small().build();
         final LogStore killed = open(root);
         final Log log = killed.openLog(ORDERS, TOPIC, config);
         for (int i = 0; i < 60; i++) {

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class DurableFutureTest {
     private static final byte[] VALUE = new byte[10];
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(1 << 20).build();
+            Unflushed.builder().segmentBytes(1 << 20).build();
 
     @TempDir(factory = MemoryDisk.class)
     Path root;
@@ -141,7 +141,7 @@ class DurableFutureTest {
     @Test
     void shouldCompleteOnlyWhenTheRecordIsFlushedAcrossRolls() {
         final Log log = open(
-                true, LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build());
+                true, Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).build());
         final List<CompletableFuture<Void>> futures = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
             final long offset = log.append(VALUE);
@@ -166,20 +166,6 @@ class DurableFutureTest {
         assertThrows(InterruptedException.class, other::get);
         released.complete(null);
         assertNull(outcomeOf(other));
-    }
-
-    @Test
-    void shouldWriteHeldAppends() {
-        final Log log = open(
-                false,
-                LogConfig.builder()
-                        .segmentBytes(1 << 20)
-                        .durability(LogDurability.FSYNCED)
-                        .build());
-        log.append(VALUE);
-        log.holdAppends();
-        assertNull(outcomeOf(log.whenDurable(log.append(VALUE))));
-        assertEquals(2, log.flushedOffset());
     }
 
     @ParameterizedTest

@@ -16,7 +16,7 @@ class EndedOwnerTest {
 
     @Test
     void shouldAppendFromANewThreadForEachTask(@TempDir Path directory) {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             for (long i = 0; i < 100; i++) {
                 assertEquals(
                         i,
@@ -27,20 +27,16 @@ class EndedOwnerTest {
     }
 
     @Test
-    void shouldRollAndPublishWhatAnEndedOwnerHeld(@TempDir Path directory) throws InterruptedException {
-        final LogConfig config = LogConfig.builder()
-                .durability(LogDurability.FSYNCED)
-                .cleanupPolicy(CleanupPolicy.COMPACT)
-                .build();
+    void shouldRollTheLogOfAnEndedOwner(@TempDir Path directory) throws InterruptedException {
+        final LogConfig config =
+                Unflushed.builder().cleanupPolicy(CleanupPolicy.COMPACT).build();
         try (Log log = Log.openSingleWriter(directory, config)) {
             runToEnd(() -> {
                 log.append(new byte[1], new byte[1]);
-                log.holdAppends();
                 log.append(new byte[1], new byte[2]);
             });
             log.compact();
             assertEquals(2, log.compact());
-            runToEnd(log::holdAppends);
             log.append(new byte[2], new byte[1]);
             assertEquals(2, log.read(0, 9).size());
         }

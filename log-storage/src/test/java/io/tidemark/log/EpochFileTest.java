@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class EpochFileTest {
     private static final String FILE = "leader-epoch-checkpoint";
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(1024).build();
 
     @TempDir(factory = MemoryDisk.class)
     Path disk;

@@ -20,7 +20,7 @@ class FastWriterRetentionTest {
     private static final UUID TOPIC = new UUID(5, 5);
     private static final int SEGMENT_BYTES = 4096;
     private static final int LIMIT = 5 * SEGMENT_BYTES;
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(SEGMENT_BYTES)
             .batchBytesMax(SEGMENT_BYTES)
             .build();

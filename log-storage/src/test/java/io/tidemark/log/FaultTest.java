@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("windows")
 class FaultTest {
     private static final int SEGMENT_BYTES = 4096;
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(SEGMENT_BYTES)
             .batchBytesMax(1024)
             .indexIntervalBytes(200)

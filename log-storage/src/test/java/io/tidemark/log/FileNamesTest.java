@@ -25,7 +25,7 @@ class FileNamesTest {
     private static final TopicPartition UPPER = new TopicPartition("Orders", 0);
     private static final UUID ID = new UUID(1, 1);
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(1024).build();
 
     private final FaultyFileSystem disk = new FaultyFileSystem(new MemoryFileSystem(8192));
 

@@ -45,7 +45,7 @@ class FileOwnerTest {
 
     private void append() {
         try (Log log = Log.openShared(
-                data, LogConfig.builder().segmentBytes(4096).batchBytesMax(512).build())) {
+                data, Unflushed.builder().segmentBytes(4096).batchBytesMax(512).build())) {
             for (int i = 0; i < 60; i++) {
                 log.append(new byte[100]);
             }
@@ -107,7 +107,7 @@ class FileOwnerTest {
         giveToService("data backup");
         append();
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults());
-                Log log = store.openShared("orders", LogConfig.defaults())) {
+                Log log = store.openShared("orders", Unflushed.CONFIG)) {
             log.append(new byte[10]);
         }
         Log.backup(data, backup);
@@ -120,7 +120,7 @@ class FileOwnerTest {
         final Path backup = root.resolve("backup");
         Log.backup(data, backup);
         giveToService("data");
-        try (Log log = Log.openShared(data, LogConfig.defaults())) {
+        try (Log log = Log.openShared(data, Unflushed.CONFIG)) {
             log.backup(backup);
             log.append(new byte[10]);
             log.positions().commit("reader", log.logEndOffset());
@@ -195,7 +195,7 @@ class FileOwnerTest {
                                     disk,
                                     SystemEpochClock.INSTANCE,
                                     SystemNanoClock.INSTANCE);
-                            Log log = store.openShared("log", LogConfig.defaults())) {
+                            Log log = store.openShared("log", Unflushed.CONFIG)) {
                         log.append(new byte[10]);
                         log.flush();
                     }

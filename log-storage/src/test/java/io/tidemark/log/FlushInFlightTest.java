@@ -28,7 +28,7 @@ class FlushInFlightTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final TopicPartition USERS = new TopicPartition("users", 0);
     private static final UUID TOPIC = new UUID(5, 5);
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(1024)
             .batchBytesMax(1024)
             .indexIntervalBytes(200)

@@ -115,7 +115,7 @@ class ForeignDataTest {
                 ByteBuffer.wrap(TestBatches.replicated(12, 0, "v".repeat(9000)).byteArray()),
                 batch(13).put(22, (byte) 7));
         try (Log log = Log.openSingleWriter(
-                root, LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build())) {
+                root, Unflushed.builder().segmentBytes(4096).batchBytesMax(1024).build())) {
             assertEquals(13, log.append(new byte[1]));
         }
         try (Log log = Log.open(root)) {
@@ -149,7 +149,7 @@ class ForeignDataTest {
         try (LogStore store = LogStore.open(root, LogStoreConfig.defaults())) {
             assertThrows(
                     UnsupportedFormatException.class,
-                    () -> store.openLog(new TopicPartition("orders", 0), new UUID(1, 1), LogConfig.defaults()));
+                    () -> store.openLog(new TopicPartition("orders", 0), new UUID(1, 1), Unflushed.CONFIG));
         }
         assertRejected(root, Files.move(segment(0, batch(0)), Path.of(file + ".swap")), "compaction");
     }
@@ -158,7 +158,7 @@ class ForeignDataTest {
     void shouldSkipAbortedTransactionsFromAnyOffset() throws IOException {
         segment(0, transactional(0, 1), transactional(1, 2), batch(2), marker(3, 2, 1), transactional(4, 2));
         segment(5, marker(5, 1, 0), transactional(6, 1), marker(7, 2, 0), marker(8, 1, 1), transactional(9, 2));
-        try (Log log = Log.open(root)) {
+        try (Log log = Unflushed.open(root)) {
             final List<Long> visible = List.of(1L, 2L, 6L, 9L);
             for (final long from : new long[] {4, 0, 9, 1, 6, 0}) {
                 assertEquals(visible.stream().filter(offset -> offset >= from).toList(), offsets(log, from));

@@ -58,7 +58,7 @@ class FormatDocumentTest {
 
     @BeforeEach
     void writeDirectory() {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(4096)
                 .batchBytesMax(2048)
                 .indexIntervalBytes(500)

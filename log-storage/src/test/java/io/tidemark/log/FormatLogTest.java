@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("windows")
 class FormatLogTest {
-    private static final LogConfig CONFIG = LogConfig.builder()
+    private static final LogConfig CONFIG = Unflushed.builder()
             .segmentBytes(4096)
             .batchBytesMax(1024)
             .indexIntervalBytes(200)

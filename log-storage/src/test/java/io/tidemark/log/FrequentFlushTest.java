@@ -33,7 +33,7 @@ class FrequentFlushTest {
         return store.openLog(
                 new TopicPartition("orders", 0),
                 new UUID(4, 2),
-                LogConfig.builder().segmentBytes(1 << 20).build());
+                Unflushed.builder().segmentBytes(1 << 20).build());
     }
 
     /** Appends and flushes, and returns how many of the batches were written through the channel. */

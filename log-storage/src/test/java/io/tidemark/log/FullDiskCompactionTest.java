@@ -39,7 +39,7 @@ class FullDiskCompactionTest {
     private final SplittableRandom random = new SplittableRandom(7);
     private final LogStoreConfig.Builder storeConfig = LogStoreConfig.builder().scrubInterval(Duration.ZERO);
     private final LogConfig.Builder config =
-            LogConfig.builder().cleanupPolicy(CleanupPolicy.COMPACT).dirtyRatioMin(1);
+            Unflushed.builder().cleanupPolicy(CleanupPolicy.COMPACT).dirtyRatioMin(1);
     private final AtomicLong highWatermark = new AtomicLong(Long.MAX_VALUE);
     private final Map<Integer, Long> latest = new HashMap<>();
     private final Warnings warnings = new Warnings();
@@ -295,7 +295,7 @@ class FullDiskCompactionTest {
 
     @Test
     void shouldFreeSpaceInOneLogForAnother() {
-        final Log other = store.openLog(new TopicPartition("events", 0), new UUID(3, 4), LogConfig.defaults());
+        final Log other = store.openLog(new TopicPartition("events", 0), new UUID(3, 4), Unflushed.CONFIG);
         final Log unique = store.openLog(new TopicPartition("unique", 0), new UUID(5, 6), config.build());
         for (int key = 0; key < 100; key++) {
             unique.append(keyOf(key), new byte[VALUE]);

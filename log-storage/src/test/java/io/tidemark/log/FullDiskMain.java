@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Consumes a standalone log on a small disk whose blocks and inodes another program takes before every step. */
 final class FullDiskMain {
-    private static final LogConfig CONFIG = LogConfig.builder()
+    private static final LogConfig CONFIG = Unflushed.builder()
             .segmentBytes(1 << 16)
             .batchBytesMax(1 << 15)
             .retentionAge(Duration.ofHours(1))

@@ -177,7 +177,7 @@ class FullDiskTest {
         final long[] nowNs = {0};
         return StandaloneLogs.open(
                 LogStore.open(directory, LogStoreConfig.defaults(), fileSystem, () -> 0, () -> nowNs[0] += 100_000_000),
-                LogConfig.builder()
+                Unflushed.builder()
                         .segmentBytes(1 << 21)
                         .cleanupPolicy(CleanupPolicy.NONE)
                         .build(),
@@ -226,7 +226,7 @@ class FullDiskTest {
     @Test
     void shouldDeleteWholeSegmentsFirstWithoutAReserve() throws IOException {
         final LogConfig config =
-                LogConfig.builder().segmentBytes(1 << 16).batchBytesMax(1 << 15).build();
+                Unflushed.builder().segmentBytes(1 << 16).batchBytesMax(1 << 15).build();
         try (Log log = StandaloneLogs.open(
                 LogStore.open(ROOT, LogStoreConfig.defaults(), disk, () -> 0, () -> 0), config, false)) {
             for (int i = 0; i < 30; i++) {

@@ -70,7 +70,7 @@ final class FullSpaceRun implements AutoCloseable {
     private final MemoryObjectStore objects = new MemoryObjectStore();
     private final Warnings warnings = new Warnings();
     private final LogStoreConfig.Builder storeConfig = LogStoreConfig.builder().scrubInterval(Duration.ZERO);
-    private final LogConfig.Builder config = LogConfig.builder().batchBytesMax(64 << 10);
+    private final LogConfig.Builder config = Unflushed.builder().batchBytesMax(64 << 10);
     private final BatchBuilder batch = new BatchBuilder(64 << 10);
     private final int keys;
     /** By offset. */

@@ -36,7 +36,7 @@ class FuzzTest {
     private static final long SEED = Long.getLong("tidemark.seed", 6);
     private static final int RUNS = Integer.getInteger("tidemark.fuzz.runs", 1);
     private static final long ALLOCATED_MAX = 160L << 20;
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(2500)
             .batchBytesMax(2000)
             .indexIntervalBytes(300)
@@ -85,7 +85,7 @@ class FuzzTest {
         final RecordBatch view = new RecordBatch();
         int accepted = 0;
         int rejected = 0;
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             for (int run = 0; run < 3000 * RUNS; run++) {
                 final byte[] bad = mutated(good.get(random.nextInt(good.size())).byteArray(), random);
                 final MutableDirectBuffer buffer = Buffers.wrap(bad);

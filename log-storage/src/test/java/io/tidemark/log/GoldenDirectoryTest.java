@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GoldenDirectoryTest {
     private static final Path GOLDEN = Path.of("src", "test", "resources", "golden");
     private static final boolean WRITING = "write".equals(System.getProperty("tidemark.golden"));
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(2500)
             .batchBytesMax(2000)
             .indexIntervalBytes(300)

@@ -36,7 +36,7 @@ class GroupCommitTest {
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(5, 5);
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(8192).batchBytesMax(1024).build();
+            Unflushed.builder().segmentBytes(8192).batchBytesMax(1024).build();
     private static final int CALLERS = 8;
 
     @TempDir

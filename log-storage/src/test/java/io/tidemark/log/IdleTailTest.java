@@ -23,7 +23,7 @@ class IdleTailTest {
 
     @BeforeEach
     void reachTheEnd() {
-        log = Log.open(directory);
+        log = Unflushed.open(directory);
         tail = log.tail(0);
         log.append(new byte[] {0});
         assertNext(0);

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Which bytes a tail verifies, and that neither a stale cursor nor a disk error ends the JVM. */
 class InPlaceReadTest {
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(4 << 20).build();
+            Unflushed.builder().segmentBytes(4 << 20).build();
     /** A divisor of the page size, so that a failed copy would leave whole batches of the previous one. */
     private static final int BATCH_BYTES = 256;
 

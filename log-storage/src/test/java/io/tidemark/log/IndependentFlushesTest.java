@@ -47,12 +47,12 @@ class IndependentFlushesTest {
 
         LogConfig config() {
             return switch (this) {
-                case FUTURE, BYTES -> LogConfig.defaults();
+                case FUTURE, BYTES -> Unflushed.CONFIG;
                 case INTERVAL ->
-                    LogConfig.builder().flushInterval(Duration.ofMillis(1)).build();
-                case RECORDS -> LogConfig.builder().flushRecords(2).build();
+                    Unflushed.builder().flushInterval(Duration.ofMillis(1)).build();
+                case RECORDS -> Unflushed.builder().flushRecords(2).build();
                 case ROLL ->
-                    LogConfig.builder().segmentBytes(4096).batchBytesMax(4096).build();
+                    Unflushed.builder().segmentBytes(4096).batchBytesMax(4096).build();
             };
         }
 
@@ -153,7 +153,7 @@ class IndependentFlushesTest {
     void shouldFlushWhileAnotherLogOfTheStoreIsCompacted(Trigger trigger) throws InterruptedException {
         final Log compacted = open(
                 "compacted",
-                LogConfig.builder().cleanupPolicy(CleanupPolicy.COMPACT).build(),
+                Unflushed.builder().cleanupPolicy(CleanupPolicy.COMPACT).build(),
                 true);
         final Log healthy = open("healthy", trigger.config(), true);
         compacted.append(new byte[1], new byte[1]);
@@ -174,9 +174,9 @@ class IndependentFlushesTest {
         final long before = threads();
         final CompletableFuture<Void> released = new CompletableFuture<>();
         final Set<Log> called = ConcurrentHashMap.newKeySet();
-        final Log healthy = open("healthy", LogConfig.defaults(), true);
+        final Log healthy = open("healthy", Unflushed.CONFIG, true);
         final List<Log> stuck = IntStream.range(0, BLOCKED_LOGS)
-                .mapToObj(i -> open("stuck" + i, LogConfig.defaults(), true))
+                .mapToObj(i -> open("stuck" + i, Unflushed.CONFIG, true))
                 .toList();
         // Otherwise a future could be complete already, and its callback would block this thread.
         blocks = file -> file.endsWith(".log");

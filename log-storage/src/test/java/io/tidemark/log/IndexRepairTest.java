@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * in every way. Reads are unchanged, nothing is truncated, and the files are rebuilt.
  */
 class IndexRepairTest {
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(2048)
             .batchBytesMax(1024)
             .indexIntervalBytes(100)

@@ -44,7 +44,7 @@ class IndexReuseTest {
                 .indexMemoryBytes(0)
                 .retentionInterval(Duration.ZERO)
                 .build();
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(400_000)
                 .batchBytesMax(2048)
                 .indexIntervalBytes(1)

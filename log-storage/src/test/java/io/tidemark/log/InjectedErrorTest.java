@@ -58,7 +58,7 @@ class InjectedErrorTest {
     }
 
     private Log open(CleanupPolicy policy) throws Exception {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(4096)
                 .batchBytesMax(4096)
                 .retentionBytes(policy.deletes() ? 8192 : LogConfig.UNLIMITED)
@@ -188,7 +188,7 @@ class InjectedErrorTest {
 
     private void assertIntact(long flushed) {
         // Without maintenance, so that retention cannot move the log start during the read.
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             assertTrue(log.logEndOffset() >= flushed);
             final Map<Long, Long> latest = new HashMap<>();
             for (final LogRecord record : log.read(log.logStartOffset(), RECORDS)) {
@@ -245,7 +245,7 @@ class InjectedErrorTest {
 
     @Test
     void shouldCallALateListenerOnceFromMaintain() {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             final AtomicInteger calls = new AtomicInteger();
             log.replica().suspect(new InternalError("injected"));
             log.onFailure(failure -> calls.incrementAndGet());
@@ -268,7 +268,7 @@ class InjectedErrorTest {
                             disk,
                             SystemEpochClock.INSTANCE,
                             SystemNanoClock.INSTANCE),
-                    LogConfig.builder().segmentBytes(1 << 20).build(),
+                    Unflushed.builder().segmentBytes(1 << 20).build(),
                     false);
             final long offset = log.logEndOffset();
             log.append(key(offset), value(offset));

@@ -34,7 +34,7 @@ class InterleavedTransactionsTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 30, 5000})
     void shouldScanEachBatchAboutOnce(int producers, @TempDir Path directory) {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             fill(log, producers, new Random(TestSeed.get()));
             List<Long> expected = List.copyOf(committed);
 

@@ -38,7 +38,7 @@ class JvmModeTest {
 
         // A buffer on a bare address has neither an array nor a ByteBuffer.
         final UnsafeBuffer bare = new UnsafeBuffer(new UnsafeBuffer(memory).addressOffset(), value.length);
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             builder.append(1, bare, 0, value.length);
             log.append(builder);
 

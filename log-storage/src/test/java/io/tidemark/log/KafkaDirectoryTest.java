@@ -29,12 +29,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Round-trips directories with all kinds of batches through Kafka's log, with both indexes and epochs. */
 class KafkaDirectoryTest {
-    private static final LogConfig CONFIG = LogConfig.builder()
+    private static final LogConfig CONFIG = Unflushed.builder()
             .segmentBytes(150_000)
             .batchBytesMax(100_000)
             .indexIntervalBytes(4096)
             .build();
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(50_000)
             .batchBytesMax(40_000)
             .indexIntervalBytes(512)

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Uses Kafka's classes as an independent oracle: each side reads the other's directories. */
 @Tag("slow")
 class KafkaOracleTest {
-    private static final LogConfig ONE_MEBIBYTE = LogConfig.builder()
+    private static final LogConfig ONE_MEBIBYTE = Unflushed.builder()
             .segmentBytes(1 << 20)
             .indexIntervalBytes(4096)
             .batchBytesMax(1 << 20)

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class KilledReplicasTest {
     private static final int LOGS = 20;
     private static final UUID TOPIC = new UUID(1, 2);
-    private static final LogConfig CONFIG = LogConfig.defaults();
+    private static final LogConfig CONFIG = Unflushed.CONFIG;
 
     @TempDir(factory = MemoryDisk.class)
     Path root;

@@ -49,7 +49,7 @@ class LargeBatchTest {
         return store.openLog(
                 new TopicPartition("orders", 0),
                 new UUID(4, 2),
-                LogConfig.builder().segmentBytes(2 << 20).build());
+                Unflushed.builder().segmentBytes(2 << 20).build());
     }
 
     private List<String> recordsAfterKill(String name) throws IOException {
@@ -76,7 +76,7 @@ class LargeBatchTest {
     @Test
     void shouldKeepFewZerosAheadOfMediumBatches() {
         try (LogStore store = open("live")) {
-            final Log log = store.openLog(new TopicPartition("orders", 0), new UUID(4, 2), LogConfig.defaults());
+            final Log log = store.openLog(new TopicPartition("orders", 0), new UUID(4, 2), Unflushed.CONFIG);
             long aheadMax = 0;
             while (log.sizeBytes() < 20 << 20) {
                 append(log, 0, "x".repeat(16_000));
@@ -152,7 +152,7 @@ class LargeBatchTest {
     void shouldKeepMixedSizesWhileMaintenancePreallocates(TimestampType type) {
         final SplittableRandom random = new SplittableRandom(1);
         final LogConfig config =
-                LogConfig.builder().segmentBytes(4 << 20).timestampType(type).build();
+                Unflushed.builder().segmentBytes(4 << 20).timestampType(type).build();
         final List<MutableDirectBuffer> sources = List.of(
                 Buffers.wrap(new byte[1 << 20], 7, 600_000),
                 Buffers.wrap(ByteBuffer.allocateDirect(1 << 20), 9, 600_000));

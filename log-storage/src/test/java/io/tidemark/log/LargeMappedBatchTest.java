@@ -57,7 +57,7 @@ class LargeMappedBatchTest {
     @ValueSource(ints = {BatchDescriptor.MAGIC, BatchDescriptor.HEADER_LENGTH, 5000, VALUE_BYTES, 2 * VALUE_BYTES})
     void shouldDropOnlyTheBatchThatAKillLeftIncomplete(int copiedBytes) throws IOException {
         final LogStore store = openStore(root);
-        final Log killed = StandaloneLogs.open(store, LogConfig.defaults(), false);
+        final Log killed = StandaloneLogs.open(store, Unflushed.CONFIG, false);
         killed.append(value(0));
         final long at = killed.sizeBytes();
         killed.append(value(1));
@@ -99,7 +99,7 @@ class LargeMappedBatchTest {
         private Appender() {}
 
         public static void main(String[] arguments) throws IOException {
-            final Log log = Log.open(Path.of(arguments[0]));
+            final Log log = Unflushed.open(Path.of(arguments[0]));
             for (int i = 0; i < 300; i++) {
                 System.out.println(log.append(value(log.logEndOffset())));
             }
@@ -124,7 +124,7 @@ class LargeMappedBatchTest {
 
         public static void main(String[] arguments) throws IOException {
             final Path data = Path.of(arguments[0]);
-            final Log log = StandaloneLogs.open(openStore(data), LogConfig.defaults(), false);
+            final Log log = StandaloneLogs.open(openStore(data), Unflushed.CONFIG, false);
             log.append(value(0));
             log.maintain();
             try (RandomAccessFile file = segment(data)) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnabledOnOs(OS.LINUX)
 class LinkedBackupTest {
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(1024).batchBytesMax(512).build();
+            Unflushed.builder().segmentBytes(1024).batchBytesMax(512).build();
 
     @TempDir
     Path root;

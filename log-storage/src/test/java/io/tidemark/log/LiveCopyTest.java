@@ -74,7 +74,7 @@ class LiveCopyTest {
 
     private void begin(CleanupPolicy policy) {
 
-        config = LogConfig.builder()
+        config = Unflushed.builder()
                 .cleanupPolicy(policy)
                 .segmentBytes(2048)
                 .batchBytesMax(1024)
@@ -338,12 +338,12 @@ class LiveCopyTest {
     }
 
     private void assertRejected(String problem, Path copy) throws IOException {
-        final String message = assertThrows(CorruptLogException.class, () -> open(copy, LogConfig.defaults()))
+        final String message = assertThrows(CorruptLogException.class, () -> open(copy, Unflushed.CONFIG))
                 .getMessage();
         assertTrue(message.contains(problem) && message.contains("tidemark log backup"), message);
         assertTrue(Log.verify(copy).problems().toString().contains(problem));
         Log.salvage(copy);
-        open(copy, LogConfig.defaults()).close();
+        open(copy, Unflushed.CONFIG).close();
         Directories.deleteAll(copy);
         log.flush();
         log.backup(copy);
@@ -384,7 +384,7 @@ class LiveCopyTest {
                 assertTrue(e.getMessage().contains(advice), e.getMessage());
             }
             Log.salvage(copy);
-            open(copy, LogConfig.defaults()).close();
+            open(copy, Unflushed.CONFIG).close();
             copy(listing(), copy, () -> {});
             assertEquals(0, check(what, copy, log.logStartOffset(), log.flushedOffset()));
         }
@@ -426,7 +426,7 @@ class LiveCopyTest {
         final long lacking;
         final long end;
         try (Warnings warnings = new Warnings();
-                Log copied = open(copy, LogConfig.defaults())) {
+                Log copied = open(copy, Unflushed.CONFIG)) {
             lacking = copied.recoveryReport().lostOffsets();
             end = copied.logEndOffset();
             assertEquals(lacking > 0, warnings.count("lacks records") + warnings.count("lacks its first") > 0, what);
@@ -443,7 +443,7 @@ class LiveCopyTest {
             }
         }
         assertEquals(List.of(), Log.verify(copy).problems(), what);
-        try (Log again = open(copy, LogConfig.defaults())) {
+        try (Log again = open(copy, Unflushed.CONFIG)) {
             assertEquals(RecoveryReport.NOTHING, again.recoveryReport(), what);
             assertEquals(end, again.logEndOffset(), what);
         }

@@ -37,7 +37,7 @@ class LogArgumentsTest {
 
     @Test
     void shouldKeepTheStoreIntact() {
-        final LogConfig config = LogConfig.defaults();
+        final LogConfig config = Unflushed.CONFIG;
         try (LogStore store = LogStore.open(
                 root, LogStoreConfig.builder().retentionInterval(Duration.ZERO).build())) {
             try (Log log = store.openLog(PARTITION, ID, config)) {
@@ -51,7 +51,7 @@ class LogArgumentsTest {
                     () -> store.onOwnerWork(null),
                     () -> store.onCorruption(null),
                     () -> store.reconfigure(PARTITION, null),
-                    () -> LogConfig.builder().durability(null).build(),
+                    () -> Unflushed.builder().durability(null).build(),
                     () -> store.delete(PARTITION, null),
                     () -> store.replicas().saveReplicaMetadata(PARTITION, ID, null),
                     () -> store.recoverAll(config, Runnable::run, null));

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("c2")
 @Tag("slow")
 class LogConcurrencyTest {
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(8192)
             .batchBytesMax(2048)
             .indexIntervalBytes(300)

@@ -33,7 +33,7 @@ class LogDeletionTest {
     private static final UUID OLD = new UUID(1, 1);
     private static final UUID NEW = new UUID(2, 2);
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(1024)
             .batchBytesMax(1024)
             .indexIntervalBytes(128)

@@ -65,7 +65,7 @@ class LogFeatureTest {
     }
 
     private static Log openLog(LogStore store) {
-        return store.openLog(PARTITION, TOPIC, LogConfig.defaults());
+        return store.openLog(PARTITION, TOPIC, Unflushed.CONFIG);
     }
 
     private static MutableDirectBuffer records(long producerId, boolean isTransactional) {
@@ -211,7 +211,7 @@ class LogFeatureTest {
         editState(text -> text.replace("version=1", "version=2\nfeatures=transactions,encryption"));
         final Map<Path, String> before = contents();
         final LogConfig salvaging =
-                LogConfig.builder().onCorruption(OnCorruption.SALVAGE).build();
+                Unflushed.builder().onCorruption(OnCorruption.SALVAGE).build();
         for (final Runnable use : List.<Runnable>of(
                 () -> Log.openShared(data, salvaging).close(),
                 () -> Log.openReadOnly(data).tail(0).close(),
@@ -281,13 +281,13 @@ class LogFeatureTest {
     @Test
     void shouldListTheArchiveOfANamedLogThatStaysClosedUntilThatLogIsDeleted() throws Exception {
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
-            store.openShared("plain", LogConfig.defaults()).close();
+            store.openShared("plain", Unflushed.CONFIG).close();
             writeArchivedLog(store, "orders");
         }
         dropList();
         Log.backup(data.resolve("orders-0"), root.resolve("both"));
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
-            final Log plain = store.openShared("plain", LogConfig.defaults());
+            final Log plain = store.openShared("plain", Unflushed.CONFIG);
             assertEquals(Set.of(ARCHIVE), store.replicas().life().features());
             plain.backup(root.resolve("plain"));
             plain.backup(root.resolve("both"));

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Compares a log with a list under random operations. To replay, add the printed seed to the test's values. */
 @Tag("slow")
 class LogModelTest {
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(2048)
             .batchBytesMax(1024)
             .indexIntervalBytes(150)

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "runs cp and tar, and needs inodes and ctimes")
 class LogOriginTest {
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(1024).build();
     private static final String FIRST = "00000000000000000000.log";
 
     @TempDir(factory = MemoryDisk.class)
@@ -257,7 +257,7 @@ class LogOriginTest {
     }
 
     private static void assertLog(LogStore store, String name, long start, long end, long position) {
-        try (Log log = store.openShared(name, LogConfig.defaults())) {
+        try (Log log = store.openShared(name, Unflushed.CONFIG)) {
             assertRecords(log, start, end);
             assertEquals(Map.of("reader", position), log.positions().all());
             assertEquals(1_000_000 + position, log.config().retentionBytes());

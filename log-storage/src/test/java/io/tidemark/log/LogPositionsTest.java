@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("windows")
 class LogPositionsTest {
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(4096).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(4096).build();
 
     @TempDir
     Path root;
@@ -41,7 +41,7 @@ class LogPositionsTest {
 
     @Test
     void shouldResumeByNameAndDeleteConsumedRecords() throws InterruptedException {
-        try (Log log = Log.open(root)) {
+        try (Log log = Unflushed.open(root)) {
             append(log, 10);
             assertEquals(0, log.positions().deleteConsumedRecords());
             log.positions().commit("mailer", 7);
@@ -101,7 +101,7 @@ class LogPositionsTest {
         for (int i = 0; i < readers; i++) {
             stored.put("reader-" + i, 1L + i % 5);
         }
-        try (Log log = Log.open(root)) {
+        try (Log log = Unflushed.open(root)) {
             append(log, 10);
         }
         final CountingFileSystem disk = new CountingFileSystem();
@@ -146,7 +146,7 @@ class LogPositionsTest {
     @Test
     void shouldKeepRecordsAvailableIfPositionsAreCorrupt() throws IOException {
         final Path file = Files.writeString(root.resolve("tidemark.positions"), "version=1\nposition.a=1\n");
-        try (Log log = Log.open(root)) {
+        try (Log log = Unflushed.open(root)) {
             append(log, 1);
             assertThrows(CorruptLogException.class, () -> log.positions().committed("a"));
             assertThrows(CorruptLogException.class, () -> log.positions().commit("b", 1));

@@ -61,7 +61,7 @@ class LogRetentionTest {
     }
 
     private static LogConfig.Builder small() {
-        return LogConfig.builder()
+        return Unflushed.builder()
                 .segmentBytes(1024)
                 .batchBytesMax(1024)
                 .indexIntervalBytes(128)
@@ -447,7 +447,7 @@ class LogRetentionTest {
         try (LogStore store = open()) {
             final Log log = openLog(
                     store,
-                    LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build());
+                    Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).build());
             appendMany(log, 100);
             store.maintain();
             log.releaseOwnership();

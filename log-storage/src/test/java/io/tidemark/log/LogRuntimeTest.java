@@ -47,8 +47,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class LogRuntimeTest {
     private static final LogConfig FLUSHING =
-            LogConfig.builder().flushInterval(Duration.ofMillis(1)).build();
-    private static final LogConfig COMPACTED = LogConfig.builder()
+            Unflushed.builder().flushInterval(Duration.ofMillis(1)).build();
+    private static final LogConfig COMPACTED = Unflushed.builder()
             .segmentBytes(64 << 10)
             .batchBytesMax(64 << 10)
             .cleanupPolicy(CleanupPolicy.COMPACT)
@@ -87,7 +87,7 @@ class LogRuntimeTest {
     @Test
     void shouldContinueAfterAnInterrupt() {
         final Set<Thread> others = Set.copyOf(threads());
-        try (Log log = runtime.open(directory, LogConfig.defaults())) {
+        try (Log log = runtime.open(directory, Unflushed.CONFIG)) {
             final Thread own = threads().stream()
                     .filter(thread -> !others.contains(thread))
                     .findAny()
@@ -115,7 +115,7 @@ class LogRuntimeTest {
                 SystemEpochClock.INSTANCE,
                 SystemNanoClock.INSTANCE);
         final Log log = StandaloneLogs.open(
-                store, LogConfig.builder().segmentBytes(1 << 20).build(), true);
+                store, Unflushed.builder().segmentBytes(1 << 20).build(), true);
         log.append(new byte[10]);
         disk.failAll(Call.OPEN, file -> file.toString().contains("recovery-points"), new LinkageError("injected"));
         try {
@@ -135,7 +135,7 @@ class LogRuntimeTest {
 
     @Test
     void shouldApplyRetentionWhileSeveralThreadsAppend() throws InterruptedException {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(4096)
                 .batchBytesMax(4096)
                 .retentionBytes(4096)
@@ -225,7 +225,7 @@ class LogRuntimeTest {
         final AtomicLong nowNs = new AtomicLong();
         try (LogStore store = store("many", new SystemFileSystem(), nowNs::get)) {
             final List<Log> logs = IntStream.range(0, 20)
-                    .mapToObj(i -> store.openShared("log" + i, LogConfig.defaults()))
+                    .mapToObj(i -> store.openShared("log" + i, Unflushed.CONFIG))
                     .toList();
             logs.forEach(log -> log.append(new byte[10]));
             store.maintain();
@@ -261,7 +261,7 @@ class LogRuntimeTest {
     @ParameterizedTest
     @ValueSource(ints = {1 << 20, 1 << 30})
     void shouldCompactALogThatIsOnlyOpenBriefly(int segmentBytes) {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(segmentBytes)
                 .cleanupPolicy(CleanupPolicy.COMPACT)
                 .build();
@@ -339,7 +339,7 @@ class LogRuntimeTest {
             for (int i = 0; i < 20; i++) {
                 store.openShared(
                                 "log" + i,
-                                LogConfig.builder().durability(durability).build())
+                                Unflushed.builder().durability(durability).build())
                         .append(new byte[900_000]);
             }
             assertTrue(direct.getAsLong() - before < 8 << 20, "bytes=" + (direct.getAsLong() - before));

@@ -111,7 +111,7 @@ class LogStoreTest {
                 copy, LogStoreConfig.defaults(), again, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
             assertFalse(store.wasCleanlyStopped());
             // A log is opened first: that must not hide what the machine lost.
-            store.openLog(ORDERS, TOPIC, LogConfig.defaults());
+            store.openLog(ORDERS, TOPIC, Unflushed.CONFIG);
             assertEquals(9, store.replicas().life().beginIncarnation(9));
             // The directory missed an incarnation, so even flushed data may be absent.
             assertEquals(9, store.replicas().life().storedSince());
@@ -142,7 +142,7 @@ class LogStoreTest {
             assertEquals(incarnation, store.replicas().life().intactSince());
             final long since = store.replicas().life().storedSince();
             if (fails) {
-                final Log log = store.openLog(ORDERS, TOPIC, LogConfig.defaults());
+                final Log log = store.openLog(ORDERS, TOPIC, Unflushed.CONFIG);
                 append(log, 0, "first");
                 disk.failNth(Call.FORCE, 1, new IOException("the disk is gone"));
                 assertThrows(StorageException.class, log::flush);
@@ -166,15 +166,15 @@ class LogStoreTest {
     @Test
     void shouldMoveAsideTheDirectoryOfAnotherTopic() throws IOException {
         try (LogStore store = open()) {
-            append(store.openLog(ORDERS, TOPIC, LogConfig.defaults()), 0, "first");
-            assertThrows(IllegalStateException.class, () -> store.openLog(ORDERS, TOPIC, LogConfig.defaults()));
+            append(store.openLog(ORDERS, TOPIC, Unflushed.CONFIG), 0, "first");
+            assertThrows(IllegalStateException.class, () -> store.openLog(ORDERS, TOPIC, Unflushed.CONFIG));
         }
         Files.createDirectories(directory.resolve("orders-0.abc-delete"));
         Files.createDirectories(directory.resolve("no-number-x"));
         try (LogStore store = open()) {
             assertEquals(List.of(ORDERS), store.existing());
             assertEquals(Optional.of(TOPIC), store.topicIdOf(ORDERS));
-            final Log log = store.openLog(ORDERS, new UUID(3, 4), LogConfig.defaults());
+            final Log log = store.openLog(ORDERS, new UUID(3, 4), Unflushed.CONFIG);
             assertEquals(0, log.logEndOffset());
             assertEquals(List.of(ORDERS), store.existing());
         }
@@ -188,12 +188,12 @@ class LogStoreTest {
     void shouldKeepCheckpointedHighWatermarksOfPartitionsNotOpened() {
         final TopicPartition other = new TopicPartition("other", 0);
         try (LogStore store = open()) {
-            store.openLog(ORDERS, TOPIC, LogConfig.defaults());
-            store.openLog(other, TOPIC, LogConfig.defaults());
+            store.openLog(ORDERS, TOPIC, Unflushed.CONFIG);
+            store.openLog(other, TOPIC, Unflushed.CONFIG);
             store.replicas().checkpointHighWatermarks(() -> Map.of(ORDERS, 17L, other, 4L));
         }
         try (LogStore store = open()) {
-            store.openLog(other, TOPIC, LogConfig.defaults());
+            store.openLog(other, TOPIC, Unflushed.CONFIG);
             store.replicas().checkpointHighWatermarks(() -> Map.of(other, 5L));
         }
         try (LogStore store = open()) {
@@ -207,7 +207,7 @@ class LogStoreTest {
     @Test
     void shouldCheckpointNoHighWatermarkBeyondTheLogEnd() {
         try (LogStore store = open()) {
-            final Log log = store.openLog(ORDERS, TOPIC, LogConfig.defaults());
+            final Log log = store.openLog(ORDERS, TOPIC, Unflushed.CONFIG);
             for (int i = 0; i < 5; i++) {
                 append(log, 0, "r");
             }
@@ -218,7 +218,7 @@ class LogStoreTest {
         }
         try (LogStore store = open()) {
             assertEquals(9, store.replicas().checkpointedHighWatermark(ORDERS));
-            store.openLog(ORDERS, TOPIC, LogConfig.defaults());
+            store.openLog(ORDERS, TOPIC, Unflushed.CONFIG);
             assertEquals(3, store.replicas().checkpointedHighWatermark(ORDERS));
         }
         try (LogStore store = open()) {
@@ -231,7 +231,7 @@ class LogStoreTest {
     void shouldRecoverALogThatACleanRunNeverOpened() throws IOException {
         final Path killed = directory.resolve("killed");
         try (LogStore store = open()) {
-            append(store.openLog(ORDERS, TOPIC, LogConfig.defaults()), 0, "kept");
+            append(store.openLog(ORDERS, TOPIC, Unflushed.CONFIG), 0, "kept");
             copyTo(directory, killed);
             copyTo(directory.resolve(ORDERS.toString()), killed.resolve(ORDERS.toString()));
         }
@@ -240,7 +240,7 @@ class LogStoreTest {
         }
         try (LogStore store = LogStore.open(killed, LogStoreConfig.defaults())) {
             assertTrue(store.wasCleanlyStopped());
-            final Log log = store.openLog(ORDERS, TOPIC, LogConfig.defaults());
+            final Log log = store.openLog(ORDERS, TOPIC, Unflushed.CONFIG);
             assertTrue(log.recoveryReport().scanned());
             assertEquals(List.of("0@0=kept"), records(log, 0));
         }
@@ -251,7 +251,7 @@ class LogStoreTest {
     void shouldFailALogPermanentlyWhenAnFsyncFails() {
         final FaultyFileSystem fileSystem = new FaultyFileSystem();
         try (LogStore store = open(fileSystem)) {
-            final LogConfig small = LogConfig.builder().segmentBytes(1 << 20).build();
+            final LogConfig small = Unflushed.builder().segmentBytes(1 << 20).build();
             final Log log = store.openLog(ORDERS, TOPIC, small);
             final Log other = store.openLog(new TopicPartition("other", 0), TOPIC, small);
             append(log, 0, "a");
@@ -277,7 +277,7 @@ class LogStoreTest {
         final FaultyFileSystem fileSystem = new FaultyFileSystem();
         try (LogStore store = open(fileSystem)) {
             final Log log = store.openLog(
-                    ORDERS, TOPIC, LogConfig.builder().segmentBytes(1 << 20).build());
+                    ORDERS, TOPIC, Unflushed.builder().segmentBytes(1 << 20).build());
             fileSystem.failNth(FaultyFileSystem.Call.WRITE, 1, new NoSpaceException("No space left on device"));
             assertThrows(DiskFullException.class, () -> append(log, 0, "a"));
             assertFalse(log.isFailed());
@@ -290,7 +290,7 @@ class LogStoreTest {
     @Test
     void shouldUseLittleDiskForAnIdlePartition() throws Exception {
         try (LogStore store = open()) {
-            append(store.openLog(ORDERS, TOPIC, LogConfig.defaults()), 0, "a");
+            append(store.openLog(ORDERS, TOPIC, Unflushed.CONFIG), 0, "a");
             store.maintain();
             store.maintain();
             final Process process = new ProcessBuilder(
@@ -306,7 +306,7 @@ class LogStoreTest {
     void shouldNameEveryBadSetting() {
         final IllegalArgumentException error = assertThrows(
                 IllegalArgumentException.class,
-                () -> LogConfig.builder()
+                () -> Unflushed.builder()
                         .segmentBytes(1)
                         .indexIntervalBytes(0)
                         .indexBytes(-1)
@@ -340,7 +340,7 @@ class LogStoreTest {
         final FaultyFileSystem disk = new FaultyFileSystem();
         try (LogStore store = open(disk)) {
             final Log log = store.openLog(
-                    ORDERS, TOPIC, LogConfig.builder().segmentBytes(1 << 20).build());
+                    ORDERS, TOPIC, Unflushed.builder().segmentBytes(1 << 20).build());
             for (int i = 0; i < 10; i++) {
                 log.append(new byte[10]);
             }

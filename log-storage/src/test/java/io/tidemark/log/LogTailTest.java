@@ -94,7 +94,7 @@ class LogTailTest {
                 new RecordHeaders().add("source", "shop".getBytes(UTF_8)).add("source", null);
         batch.append(5, "k".getBytes(UTF_8), "a".repeat(2000).getBytes(UTF_8), headers);
         batch.append(4, null, "b".getBytes(UTF_8));
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             log.append("first".getBytes(UTF_8));
             assertEquals(1, log.append(batch));
             batch.reset();
@@ -122,7 +122,7 @@ class LogTailTest {
     @ValueSource(ints = {22, 70})
     void shouldReportACorruptBatchUntilTheCallerSkipsIt(int flipped) throws Exception {
         final int batchBytes;
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             for (int i = 0; i < 10; i++) {
                 log.append(bytes("value-" + i));
             }
@@ -159,7 +159,7 @@ class LogTailTest {
     @Test
     void shouldNotTakeAWrongOffsetForTheEnd() throws Exception {
         final LogConfig config =
-                LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
+                Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).build();
         try (Log log = Log.openSingleWriter(directory, config)) {
             for (int i = 0; i < 30; i++) {
                 log.append(bytes("value-" + i + "-" + "x".repeat(100)));
@@ -183,7 +183,7 @@ class LogTailTest {
     @Test
     void shouldHandOutEveryRecordOnceWhileOthersAppend() throws InterruptedException {
         final int each = 2000;
-        try (Log log = Log.open(directory);
+        try (Log log = Unflushed.open(directory);
                 LogTail tail = log.tail(0)) {
             final List<Thread> writers = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
@@ -215,7 +215,7 @@ class LogTailTest {
     // The handler sees records in place, also within large batches. The next call delivers the remaining ones.
     @Test
     void shouldHandRecordsToAHandler() throws InterruptedException {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             TestBatches.append(log, 0, "a", "b", "c", "d");
             TestBatches.append(log, 1, "e");
             try (LogTail tail = log.tail(1)) {
@@ -236,7 +236,7 @@ class LogTailTest {
     @Test
     void shouldContinueOverRollsTruncationsAndDeletions() throws InterruptedException {
         final LogConfig config =
-                LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
+                Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).build();
         try (Log log = Log.openSingleWriter(directory, config);
                 LogTail tail = log.tail(0)) {
             for (int i = 0; i < 50; i++) {
@@ -265,7 +265,7 @@ class LogTailTest {
     @Test
     void shouldContinueOverASegmentThatStayedEmpty() throws InterruptedException {
         final LogConfig config =
-                LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
+                Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).build();
         try (Log log = Log.openSingleWriter(directory, config)) {
             for (int i = 0; i < 40; i++) {
                 TestBatches.append(log, 0, "value-" + i + "-" + "x".repeat(100));
@@ -291,7 +291,7 @@ class LogTailTest {
     @Test
     void shouldContinueAfterACrashWhileASegmentWasMade() throws Exception {
         final LogConfig config =
-                LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
+                Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).build();
         int crashes = 0;
         for (int step = 1; ; step++) {
             final Path data = directory.resolve("step-" + step);
@@ -333,7 +333,7 @@ class LogTailTest {
     @Test
     void shouldWaitForASegmentThatIsLate() throws InterruptedException {
         final LogConfig config =
-                LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
+                Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).build();
         final StalledFileSystem stalled = new StalledFileSystem(
                 new FaultyFileSystem(),
                 StalledFileSystem.Call.CREATE,
@@ -377,7 +377,7 @@ class LogTailTest {
         };
         try (LogStore store =
                 LogStore.open(directory, LogStoreConfig.defaults(), new SystemFileSystem(), time.epochClock(), clock)) {
-            final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, LogConfig.defaults());
+            final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, Unflushed.CONFIG);
             final BatchBuilder mark = new BatchBuilder(200).control(true);
             mark.append(1, new byte[] {0, 0, 0, 1}, new byte[6]);
             try (LogTail tail = log.tail(0)) {
@@ -404,7 +404,7 @@ class LogTailTest {
     @Test
     void shouldKeepNoSpaceOfADeletedLogWhileItIsIdle() throws Exception {
         try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
-            final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, LogConfig.defaults());
+            final Log log = store.openLog(CrashScript.PARTITION, CrashScript.TOPIC, Unflushed.CONFIG);
             TestBatches.append(log, 0, "a", "b", "c");
             TestBatches.append(log, 0, "d");
             try (LogTail copying = log.tail(0);
@@ -429,7 +429,7 @@ class LogTailTest {
     // Records that were read ahead are not returned after they were truncated or deleted.
     @Test
     void shouldNotReturnRecordsRemovedSinceTheyWereRead() throws InterruptedException {
-        try (Log log = Log.open(directory);
+        try (Log log = Unflushed.open(directory);
                 LogTail tail = log.tail(0);
                 LogTail behind = log.tail(0)) {
             for (int i = 0; i < 10; i++) {
@@ -466,12 +466,12 @@ class LogTailTest {
                 for (int j = 0; j < 8; j++) {
                     batch.append(j, null, bytes(i + "-" + j + "-".repeat(100)));
                 }
-                final Log filled = store.openLog(name, CrashScript.TOPIC, LogConfig.defaults());
+                final Log filled = store.openLog(name, CrashScript.TOPIC, Unflushed.CONFIG);
                 filled.append(batch);
                 filled.append(batch);
                 filled.close();
-                tails.add(store.openLog(name, CrashScript.TOPIC, LogConfig.defaults())
-                        .tail(0));
+                tails.add(
+                        store.openLog(name, CrashScript.TOPIC, Unflushed.CONFIG).tail(0));
             }
             for (int j = 0; j < 16; j++) {
                 for (int i = 0; i < 3; i++) {
@@ -527,7 +527,7 @@ class LogTailTest {
     // A single-threaded log rejects a second thread until the first releases ownership.
     @Test
     void shouldRejectASecondOwner() throws InterruptedException {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             log.append(bytes("a"));
             final AtomicReference<Throwable> failure = new AtomicReference<>();
             final Runnable append = () -> {

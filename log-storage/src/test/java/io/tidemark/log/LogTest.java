@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A log used alone: append, read, roll, truncate, open again. */
 @Tag("both-modes")
 class LogTest {
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(1024)
             .batchBytesMax(1024)
             .indexIntervalBytes(128)
@@ -37,7 +37,7 @@ class LogTest {
     // The simplest use.
     @Test
     void shouldReadWhatWasAppended() {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             assertEquals(0, append(log, 0, "a", "b"));
             assertEquals(2, append(log, 3, "c"));
             assertEquals(3, log.logEndOffset());
@@ -83,7 +83,7 @@ class LogTest {
     @Test
     void shouldNotTakeTheErrorOfAHandlerForCorruption() {
         final InvalidBatchException rejection = new InvalidBatchException("rejected by another log");
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             append(log, 0, "a");
             final BatchHandler handler = batch -> {
                 throw rejection;
@@ -95,7 +95,7 @@ class LogTest {
     // Limits of reads: bytes, offset, the end, and beyond.
     @Test
     void shouldRespectTheLimitsOfARead() {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults());
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG);
                 LogSlice slice = new LogSlice()) {
             for (int i = 0; i < 10; i++) {
                 append(log, 0, "x" + i, "y" + i);
@@ -177,7 +177,7 @@ class LogTest {
     void shouldKeepLeasedBytesReadableAfterTruncationAndClose() {
         final LogSlice slice = new LogSlice();
         final LogSlice other = new LogSlice();
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             append(log, 0, "old-0");
             append(log, 0, "old-1");
             assertTrue(log.read(0, 1000, Long.MAX_VALUE, slice));
@@ -191,7 +191,7 @@ class LogTest {
         }
         assertEquals(List.of("0@0=old-0", "1@0=old-1"), records(other));
         other.close();
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             assertEquals(List.of("0@0=old-0", "1@1=new-1"), records(log, 0));
         }
     }
@@ -199,11 +199,11 @@ class LogTest {
     // ST-17: the first append after opening remaps the segment; a lease on the old mapping still counts.
     @Test
     void shouldKeepBytesThatWereLeasedBeforeTheFirstAppend() {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             append(log, 0, "old-0");
             append(log, 0, "old-1");
         }
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults());
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG);
                 LogSlice slice = new LogSlice()) {
             assertTrue(log.read(0, 1000, Long.MAX_VALUE, slice));
             append(log, 0, "old-2");
@@ -211,7 +211,7 @@ class LogTest {
             log.maintain();
             assertEquals(List.of("0@0=old-0", "1@0=old-1"), records(slice));
         }
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             assertEquals(List.of("0@0=old-0"), records(log, 0));
         }
     }
@@ -219,13 +219,13 @@ class LogTest {
     // After a delayed memory fault a write may have been lost, so the next open reads the batches.
     @Test
     void shouldCheckItsBatchesAfterItWasSuspected() {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             append(log, 0, "a");
             log.replica().suspect(new InternalError("a fault occurred in an unsafe memory access operation"));
             assertTrue(log.isFailed());
             assertThrows(StorageException.class, () -> append(log, 0, "b"));
         }
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             assertTrue(log.recoveryReport().scanned());
             assertEquals(List.of("0@0=a"), records(log, 0));
         }
@@ -235,14 +235,14 @@ class LogTest {
     @Test
     void shouldRollWhenARelativeOffsetDoesNotFit() {
         final long[] offsets = {0, 2_147_483_646L, 2_147_483_648L, 6_000_000_000L, 6_000_000_000L + Integer.MAX_VALUE};
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             for (final long offset : offsets) {
                 appendReplicated(log, replicated(offset, 1, "at" + offset));
             }
             appendReplicated(log, replicated(9_000_000_000L, 1, "x", "y"));
             assertOffsets(log, offsets);
         }
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             assertOffsets(log, offsets);
             assertEquals(9_000_000_002L, log.logEndOffset());
         }
@@ -253,13 +253,13 @@ class LogTest {
     void shouldRollWhenOnlyTheLastRelativeOffsetDoesNotFit() {
         final long straddling = Integer.MAX_VALUE;
         final List<String> expected = List.of("0@1=a", straddling + "@1=x", straddling + 1 + "@1=y");
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             appendReplicated(log, replicated(0, 1, "a"));
             appendReplicated(log, replicated(straddling, 1, "x", "y"));
             assertTrue(Files.exists(directory.resolve("log-0/00000000000000000001.log")));
             assertEquals(expected, records(log, 0));
         }
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             assertEquals(expected, records(log, 0));
             assertEquals(expected.subList(1, 3), records(log, straddling + 1));
         }
@@ -279,7 +279,7 @@ class LogTest {
     // Batches that a follower must reject.
     @Test
     void shouldRejectReplicatedBatchesThatDoNotContinueTheLog() {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             appendReplicated(log, replicated(10, 2, "a", "b"));
             final MutableDirectBuffer below = replicated(11, 2, "c");
             final MutableDirectBuffer older = replicated(12, 1, "c");
@@ -303,7 +303,7 @@ class LogTest {
     // A broker that led for a moment and wrote nothing follows a leader whose log still has records of older epochs.
     @Test
     void shouldTakeOlderEpochAfterAnEpochWithoutRecords() {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             appendReplicated(log, replicated(10, 2, "a", "b"));
             log.replica().startEpoch(5);
             appendReplicated(log, replicated(12, 3, "c"));

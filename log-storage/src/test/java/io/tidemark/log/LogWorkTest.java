@@ -62,7 +62,7 @@ class LogWorkTest {
     // A shared log would run its first maintenance cycle on another thread, or not at all if it is closed first.
     private void openAppendAndClose() {
         final LogStore store = openStore(root, counted.wrap(new OrdinaryDisk()), LogStoreConfig.defaults());
-        try (Log log = StandaloneLogs.open(store, LogConfig.defaults(), false)) {
+        try (Log log = StandaloneLogs.open(store, Unflushed.CONFIG, false)) {
             log.append(value);
         }
     }
@@ -179,7 +179,7 @@ class LogWorkTest {
 
     /** Opens a log as {@link Log#open(Path)} does, but leaves its maintenance to the caller. */
     private static Log openShared(LogStore store) {
-        final Log log = StandaloneLogs.open(store, LogConfig.defaults(), true);
+        final Log log = StandaloneLogs.open(store, Unflushed.CONFIG, true);
         store.cycles().stopBackground();
         log.maintain();
         return log;

@@ -30,7 +30,7 @@ class LostDirectoryTest {
     private static final TopicPartition USERS = new TopicPartition("users", 0);
     private static final UUID TOPIC = new UUID(1, 2);
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(1024).build();
 
     @TempDir(factory = MemoryDisk.class)
     Path disk;

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A log notices that its files were deleted or replaced while it is open. */
 class LostFilesTest {
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(1 << 16).batchBytesMax(1 << 15).build();
+            Unflushed.builder().segmentBytes(1 << 16).batchBytesMax(1 << 15).build();
     private static final String FIRST = "log-0/00000000000000000000.log";
 
     private final AtomicLong nowNs = new AtomicLong();

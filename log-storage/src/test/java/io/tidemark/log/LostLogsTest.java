@@ -36,8 +36,8 @@ class LostLogsTest {
     void failOneLog() {
         try (LogStore store = open()) {
             store.replicas().life().beginIncarnation(1);
-            TestBatches.append(store.openReplica(USERS, TOPIC, LogConfig.defaults(), () -> 0), 1, "a");
-            final Log log = store.openReplica(ORDERS, TOPIC, LogConfig.defaults(), () -> 0);
+            TestBatches.append(store.openReplica(USERS, TOPIC, Unflushed.CONFIG, () -> 0), 1, "a");
+            final Log log = store.openReplica(ORDERS, TOPIC, Unflushed.CONFIG, () -> 0);
             TestBatches.append(log, 1, "a");
             fileSystem.failNth(
                     FaultyFileSystem.Call.FORCE, file -> file.toString().endsWith(".log"), 1, new IOException("EIO"));

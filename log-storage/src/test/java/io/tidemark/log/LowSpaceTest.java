@@ -25,7 +25,7 @@ class LowSpaceTest {
     private static final long RESERVE = 1_000_000;
     /** The fake file system reads the whole file on each fsync. */
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(1 << 20).build();
+            Unflushed.builder().segmentBytes(1 << 20).build();
 
     @TempDir
     Path directory;
@@ -60,7 +60,7 @@ class LowSpaceTest {
     void shouldRejectAppendsBeforeTheDiskIsFullAndRecoverByItself() {
         try (LogStore store = open(RESERVE)) {
             final Log log = store.openLog(
-                    ORDERS, TOPIC, LogConfig.builder().segmentBytes(1 << 20).build());
+                    ORDERS, TOPIC, Unflushed.builder().segmentBytes(1 << 20).build());
             fileSystem.usableBytes(RESERVE + 200_000);
             final DiskFullException error = fill(log);
             final String message = String.valueOf(error.getMessage());
@@ -141,7 +141,7 @@ class LowSpaceTest {
             final Log log = store.openLog(
                     ORDERS,
                     TOPIC,
-                    LogConfig.builder()
+                    Unflushed.builder()
                             .segmentBytes(65_536)
                             .batchBytesMax(65_536)
                             .build());
@@ -168,7 +168,7 @@ class LowSpaceTest {
     @Test
     void shouldRetryTheAllocationAndThenStoreAReplicatedBatchAboveTheSegmentSize() {
         final LogConfig tiny =
-                LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
+                Unflushed.builder().segmentBytes(4096).batchBytesMax(1024).build();
         final BatchBuilder batch = new BatchBuilder(200_000);
         batch.append(1, null, new byte[100_000]);
         final int length = batch.build(-1, (short) -1, -1);

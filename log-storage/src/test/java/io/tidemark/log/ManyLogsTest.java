@@ -43,7 +43,7 @@ class ManyLogsTest {
     private static final List<String> DERIVED =
             List.of("00000000000000000000.index", "00000000000000000000.timeindex", "leader-epoch-checkpoint");
     private static final LogConfig LARGE =
-            LogConfig.builder().batchBytesMax(BATCH_BYTES).build();
+            Unflushed.builder().batchBytesMax(BATCH_BYTES).build();
 
     private static TopicPartition name(int i) {
         return new TopicPartition("orders", i);
@@ -88,7 +88,7 @@ class ManyLogsTest {
         final List<Log> logs = new ArrayList<>();
         try (LogStore store = LogStore.open(root, config)) {
             for (int i = 0; i < IDLE_LOGS; i++) {
-                final Log log = store.openLog(name(i), TOPIC, LogConfig.defaults());
+                final Log log = store.openLog(name(i), TOPIC, Unflushed.CONFIG);
                 append(log, 0, "record-" + i);
                 logs.add(log);
                 if (i % 50 == 49) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Compares the search for the largest timestamp with a scan, for every end offset. */
 class MaxTimestampLookupTest {
     private static final List<Compression> CODECS = List.of(Compression.values());
-    private static final LogConfig CONFIG = LogConfig.builder()
+    private static final LogConfig CONFIG = Unflushed.builder()
             .segmentBytes(1024)
             .batchBytesMax(1024)
             .indexIntervalBytes(150)
@@ -60,7 +60,7 @@ class MaxTimestampLookupTest {
 
     @Test
     void shouldFindNothingWithoutTimestamps() {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             log.append(TimestampLookupTest.timed(Compression.NONE, 1, -1, -1));
             assertEquals(Log.NO_OFFSET, log.offsetOfMaxTimestamp(Long.MAX_VALUE));
             log.append(TimestampLookupTest.timed(Compression.NONE, 1, -1, 0));

@@ -39,7 +39,7 @@ class MissedTombstonesTest {
     private void open(Duration tombstoneRetention) {
         log = Log.openSingleWriter(
                 directory,
-                LogConfig.builder()
+                Unflushed.builder()
                         .cleanupPolicy(CleanupPolicy.COMPACT)
                         .segmentBytes(1024)
                         .batchBytesMax(1024)

@@ -16,7 +16,7 @@ import org.agrona.MutableDirectBuffer;
 
 /** A log and a plain list of what it must hold. */
 final class ModelledLog implements AutoCloseable {
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(2048)
             .batchBytesMax(1024)
             .indexIntervalBytes(150)

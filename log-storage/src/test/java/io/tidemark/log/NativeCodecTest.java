@@ -30,7 +30,7 @@ class NativeCodecTest {
 
         public static void main(String[] arguments) {
             for (final Compression codec : CODECS) {
-                try (Log log = Log.openSingleWriter(Path.of(arguments[0], codec.label()), LogConfig.defaults())) {
+                try (Log log = Log.openSingleWriter(Path.of(arguments[0], codec.label()), Unflushed.CONFIG)) {
                     report(() -> log.read(0, 1));
                     report(() -> append(log, codec));
                 }
@@ -56,7 +56,7 @@ class NativeCodecTest {
     @BeforeEach
     void writeLogs() {
         for (final Compression codec : CODECS) {
-            try (Log log = Log.openSingleWriter(root.resolve(codec.label()), LogConfig.defaults())) {
+            try (Log log = Log.openSingleWriter(root.resolve(codec.label()), Unflushed.CONFIG)) {
                 append(log, codec);
             }
         }

@@ -93,7 +93,7 @@ class NewVolumeTest {
     @EnumSource
     void shouldLetOnlyACopyLackFlushedRecords(Change change) throws IOException {
         final LogConfig config =
-                LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
+                Unflushed.builder().segmentBytes(4096).batchBytesMax(1024).build();
         final Path segment = data.resolve("orders-0/00000000000000000000.log");
         final LogStore killed = open(change, false);
         final Log log = killed.openShared("orders", config);

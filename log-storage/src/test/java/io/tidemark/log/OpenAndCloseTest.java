@@ -29,7 +29,7 @@ class OpenAndCloseTest {
     private Log open(Path directory) {
         return StandaloneLogs.open(
                 LogStore.open(directory, LogStoreConfig.defaults(), disk, time.epochClock(), time.nanoClock()),
-                LogConfig.builder().segmentBytes(64 << 20).build(),
+                Unflushed.builder().segmentBytes(64 << 20).build(),
                 false);
     }
 

@@ -73,11 +73,11 @@ class OriginTableTest {
     private static void write(String writer, Path data) throws IOException {
         final Path source = writer.equals("backup") ? data.resolveSibling("source") : data;
         final LogStoreConfig config = LogStoreConfig.builder().reserveBytes(0).build();
-        try (Log log = Log.openShared(source, LogConfig.defaults(), config)) {
+        try (Log log = Log.openShared(source, Unflushed.CONFIG, config)) {
             SmallLog.append(log, 1, "k");
         }
         final LogStore store = LogStore.open(source, config);
-        final Log log = store.openShared("log", LogConfig.defaults());
+        final Log log = store.openShared("log", Unflushed.CONFIG);
         for (int i = 1; i < 10; i++) {
             SmallLog.append(log, 1, "k");
         }

@@ -40,7 +40,7 @@ class OvertakenCopyTest {
     Path root;
 
     private Log open(String name) {
-        return Log.openShared(root.resolve(name), LogConfig.defaults(), STORE);
+        return Log.openShared(root.resolve(name), Unflushed.CONFIG, STORE);
     }
 
     /** Returns the segment of a copy that has zeros in the place of some records, and from its end on. */
@@ -158,7 +158,7 @@ class OvertakenCopyTest {
         };
         try (LogStore store =
                 LogStore.open(root.resolve(name), STORE, files, System::currentTimeMillis, System::nanoTime)) {
-            store.openShared("log", LogConfig.defaults()).close();
+            store.openShared("log", Unflushed.CONFIG).close();
         }
     }
 
@@ -166,7 +166,7 @@ class OvertakenCopyTest {
     @CsvSource({"0, false, 4", "1, false, 3", "1, true, 7"})
     void shouldCountMissingFirstSegments(int start, boolean lacksEnd, int lost) throws Exception {
         final LogConfig config =
-                LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
+                Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).build();
         try (Log log = Log.openShared(root.resolve("data"), config, STORE)) {
             for (int i = 0; i < 16; i++) {
                 log.append(new byte[186]);

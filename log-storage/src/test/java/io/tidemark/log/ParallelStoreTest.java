@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ParallelStoreTest {
     private static final Executor THREADS = task -> new Thread(task).start();
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(1024).build();
     private static final List<TopicPartition> LOGS = IntStream.range(0, 8)
             .mapToObj(number -> new TopicPartition("t", number))
             .toList();

@@ -43,7 +43,7 @@ import org.junit.platform.commons.support.ReflectionSupport;
 class ProducerSnapshotTest {
     private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(1, 2);
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(1200)
             .batchBytesMax(1000)
             .indexIntervalBytes(200)

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("windows")
 class ReadOnlyLogTest {
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(4096)
             .batchBytesMax(4096)
             .indexIntervalBytes(256)

@@ -48,7 +48,7 @@ class ReadOnlyProcessTest {
 
         public static void main(String[] args) throws IOException {
             final Workload workload = Workload.valueOf(args[1]);
-            final LogConfig config = LogConfig.builder()
+            final LogConfig config = Unflushed.builder()
                     .segmentBytes(32 << 10)
                     .batchBytesMax(32 << 10)
                     .cleanupPolicy(workload == Workload.COMPACT ? CleanupPolicy.COMPACT : CleanupPolicy.DELETE)
@@ -107,7 +107,7 @@ class ReadOnlyProcessTest {
             }
             final long start = reader.logStartOffset();
             final List<LogRecord> beforeRecovery = reader.read(start, Integer.MAX_VALUE);
-            try (Log log = Log.openSingleWriter(data, LogConfig.defaults())) {
+            try (Log log = Log.openSingleWriter(data, Unflushed.CONFIG)) {
                 assertEquals(log.read(start, Integer.MAX_VALUE).toString(), beforeRecovery.toString());
                 assertEquals(workload == Workload.COMPACT, beforeRecovery.size() < log.logEndOffset() - start);
             }

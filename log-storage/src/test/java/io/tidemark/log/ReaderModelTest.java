@@ -66,7 +66,7 @@ class ReaderModelTest {
     void shouldDeliverEveryRecordOrReportIt(long seed) throws Exception {
         System.out.println("replay with -Dreaders.seed=" + seed);
         random = new Random(seed);
-        config = LogConfig.builder()
+        config = Unflushed.builder()
                 .segmentBytes(1024)
                 .batchBytesMax(1024)
                 .indexIntervalBytes(128)

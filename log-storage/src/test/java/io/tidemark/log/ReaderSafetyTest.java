@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("windows")
 class ReaderSafetyTest {
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
+            Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).build();
 
     @TempDir(factory = MemoryDisk.class)
     Path root;
@@ -192,14 +192,14 @@ class ReaderSafetyTest {
     @Test
     void shouldReportALogThatWasCreatedAgain() throws Exception {
         final Path data = root.resolve("data");
-        try (Log log = Log.open(data)) {
+        try (Log log = Unflushed.open(data)) {
             append(log, 3);
         }
         try (ReadOnlyLog reader = Log.openReadOnly(data);
                 ReadOnlyTail tail = reader.tail(0)) {
             assertEquals(3, tail.poll(record -> {}, 100, Duration.ZERO));
             Files.move(data, root.resolve("old"));
-            try (Log log = Log.open(data);
+            try (Log log = Unflushed.open(data);
                     ReadOnlyLog again = Log.openReadOnly(data)) {
                 append(log, 6);
                 assertThrows(StorageException.class, () -> tail.next(Duration.ZERO));
@@ -282,7 +282,7 @@ class ReaderSafetyTest {
         public static void main(String[] args) throws Exception {
             final BatchBuilder batch = new BatchBuilder(9 << 20).compression(Compression.ZSTD);
             batch.append(0, null, new byte[8 << 20]);
-            try (Log log = Log.open(Path.of(args[0]));
+            try (Log log = Unflushed.open(Path.of(args[0]));
                     LogTail tail = log.tail(0);
                     ReadOnlyLog reader = Log.openReadOnly(Path.of(args[0]));
                     ReadOnlyTail other = reader.tail(0)) {

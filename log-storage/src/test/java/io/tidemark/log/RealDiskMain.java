@@ -77,7 +77,7 @@ final class RealDiskMain {
 
     // ST-16: appends until the disk is full, reads, frees some space and appends again.
     private static void fillDisk(Path directory) throws IOException {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(1 << 20)
                 .batchBytesMax(1 << 16)
                 .extentBytes(1 << 18)
@@ -125,8 +125,8 @@ final class RealDiskMain {
     // ST-16: the file size limit is below the segment size; logs with smaller segments keep working.
     private static void limitFiles(Path directory) {
         final LogConfig small =
-                LogConfig.builder().segmentBytes(1 << 18).batchBytesMax(1 << 16).build();
-        final LogConfig large = LogConfig.builder().segmentBytes(1 << 20).build();
+                Unflushed.builder().segmentBytes(1 << 18).batchBytesMax(1 << 16).build();
+        final LogConfig large = Unflushed.builder().segmentBytes(1 << 20).build();
         try (LogStore store = LogStore.open(directory.resolve("data"), LogStoreConfig.defaults())) {
             final Log log = store.openLog(new TopicPartition("small", 0), TOPIC, small);
             final Log rejected = store.openLog(new TopicPartition("large", 0), TOPIC, large);
@@ -151,7 +151,7 @@ final class RealDiskMain {
 
     // Truncates a file externally while in use by a reader, a summing reader, the scrubber and the appender.
     private static void cutFiles(Path directory) throws Exception {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(1 << 20)
                 .batchBytesMax(1 << 16)
                 .retentionAge(LogConfig.FOREVER)
@@ -266,7 +266,7 @@ final class RealDiskMain {
 
     /** Threads append to a shared log until another thread closes it; each is told that it is closed. */
     private static void closeUnderAppenders(Path directory, int rounds) throws Exception {
-        final LogConfig config = LogConfig.builder().build();
+        final LogConfig config = Unflushed.builder().build();
         for (int round = 0; round < rounds; round++) {
             closeUnder(3, Log.open(directory.resolve("shared-" + round % 5)));
             closeUnder(1, Log.openSingleWriter(directory.resolve("owned-" + round % 5), config));
@@ -390,7 +390,7 @@ final class RealDiskMain {
     /** Makes a log, changes it and takes it away, again and again. */
     private static void own(
             LogStore store, AtomicReferenceArray<Log> logs, int number, SplittableRandom random, int rounds) {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(16 << 10)
                 .batchBytesMax(4096)
                 .retentionAge(LogConfig.FOREVER)
@@ -469,7 +469,7 @@ final class RealDiskMain {
     // ST-18, ST-19: nothing is left of logs that are gone, and of mappings and files without a garbage collector.
     private static void leak(Path directory, int cycles) throws Exception {
         final LogConfig config =
-                LogConfig.builder().segmentBytes(4096).batchBytesMax(2048).build();
+                Unflushed.builder().segmentBytes(4096).batchBytesMax(2048).build();
         final Path data = directory.resolve("data");
         try (LogStore store = fastClockStore(data, 1024)) {
             final List<WeakReference<Log>> logs = new ArrayList<>();
@@ -581,7 +581,7 @@ final class RealDiskMain {
 
     /** Small segments, so that a kill meets every kind of work. */
     static LogConfig loadConfig() {
-        return LogConfig.builder()
+        return Unflushed.builder()
                 .segmentBytes(64 << 10)
                 .batchBytesMax(8192)
                 .indexIntervalBytes(2048)

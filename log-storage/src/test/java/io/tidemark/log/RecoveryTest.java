@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests recovery of corrupt or uncleanly closed directories. */
 @Tag("both-modes")
 class RecoveryTest {
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(16 * 1024)
             .batchBytesMax(16 * 1024)
             .indexIntervalBytes(512)

@@ -34,7 +34,7 @@ class ReplacedFilesTest {
                 store.openLog(
                         ORDERS,
                         new UUID(1, 2),
-                        LogConfig.builder()
+                        Unflushed.builder()
                                 .segmentBytes(4096)
                                 .batchBytesMax(1024)
                                 .build()),
@@ -91,10 +91,10 @@ class ReplacedFilesTest {
         final TopicPartition fresh = new TopicPartition("fresh", 0);
         try (LogStore store = LogStore.open(data, LogStoreConfig.defaults())) {
             // The close checkpoints its recovery point of 0.
-            store.openLog(fresh, new UUID(1, 3), LogConfig.defaults());
+            store.openLog(fresh, new UUID(1, 3), Unflushed.CONFIG);
         }
         final LogStore killed = LogStore.open(data, LogStoreConfig.defaults());
-        TestBatches.append(killed.openLog(fresh, new UUID(1, 3), LogConfig.defaults()), 1, "a");
+        TestBatches.append(killed.openLog(fresh, new UUID(1, 3), Unflushed.CONFIG), 1, "a");
 
         killed.abandon();
         IoUtil.delete(data.resolve(fresh.toString()).toFile(), false);

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ReplicaOutOfMemoryTest {
     private static final TopicPartition NAME = new TopicPartition("t", 0);
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(16 * 1024).batchBytesMax(8 * 1024).build();
+            Unflushed.builder().segmentBytes(16 * 1024).batchBytesMax(8 * 1024).build();
 
     @TempDir(factory = MemoryDisk.class)
     Path root;

@@ -76,7 +76,7 @@ class ReplicaRetentionTest {
         log = store.openReplica(
                 ORDERS,
                 new UUID(4, 2),
-                LogConfig.builder()
+                Unflushed.builder()
                         .segmentBytes(1024)
                         .batchBytesMax(1024)
                         .retentionAge(Duration.ofHours(10))

@@ -24,7 +24,7 @@ class ResidentPagesTest {
     private static final int BYTES = 1 << 20;
     private static final int RECORDS = 4000;
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(BYTES).batchBytesMax(4096).build();
+            Unflushed.builder().segmentBytes(BYTES).batchBytesMax(4096).build();
 
     @TempDir
     Path directory;

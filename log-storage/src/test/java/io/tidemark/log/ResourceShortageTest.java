@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class ResourceShortageTest {
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(256 << 10).batchBytesMax(200_000).build();
+            Unflushed.builder().segmentBytes(256 << 10).batchBytesMax(200_000).build();
 
     @TempDir(factory = MemoryDisk.class)
     Path directory;
@@ -216,7 +216,7 @@ class ResourceShortageTest {
 
         private void run(Path path, int count) {
             final LogConfig config =
-                    LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).build();
+                    Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).build();
             try (LogStore store = LogStore.open(
                     path, LogStoreConfig.defaults(), new SystemFileSystem(), () -> nowMs, () -> nowMs * 1_000_000)) {
                 final List<Log> logs = IntStream.range(0, count)

@@ -63,7 +63,7 @@ class RestartCostTest {
     void open() {
         store = LogStore.open(
                 root.resolve(name), LogStoreConfig.defaults(), counted.wrap(disk), time.epochClock(), time.nanoClock());
-        log = store.openLog(new TopicPartition("t", 0), new UUID(1, 2), LogConfig.defaults());
+        log = store.openLog(new TopicPartition("t", 0), new UUID(1, 2), Unflushed.CONFIG);
     }
 
     @AfterEach

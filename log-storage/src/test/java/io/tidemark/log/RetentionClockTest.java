@@ -51,7 +51,7 @@ class RetentionClockTest {
         return store.openLog(
                 ORDERS,
                 TOPIC,
-                LogConfig.builder()
+                Unflushed.builder()
                         .segmentBytes(1024)
                         .batchBytesMax(1024)
                         .retentionAge(HOUR.multipliedBy(10))

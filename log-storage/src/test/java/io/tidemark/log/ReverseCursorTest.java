@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("windows")
 class ReverseCursorTest {
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(4096)
             .batchBytesMax(4096)
             .indexIntervalBytes(200)
@@ -121,7 +121,7 @@ class ReverseCursorTest {
         final long seed = Long.getLong("tidemark.seed", 45);
         System.out.println("ReverseCursorTest: replay with -Dtidemark.seed=" + seed);
         final SplittableRandom random = new SplittableRandom(seed);
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .cleanupPolicy(CleanupPolicy.COMPACT)
                 .segmentBytes(8192)
                 .batchBytesMax(4096)
@@ -167,7 +167,7 @@ class ReverseCursorTest {
     @Test
     void shouldReadLittleMoreThanItReturns() {
         final FaultyFileSystem disk = new FaultyFileSystem();
-        try (Log log = Log.openSingleWriter(root, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(root, Unflushed.CONFIG)) {
             for (int i = 0; i < 160; i++) {
                 log.append(new byte[100_000]);
             }

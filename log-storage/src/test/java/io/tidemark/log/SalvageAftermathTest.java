@@ -40,7 +40,7 @@ class SalvageAftermathTest {
     void shouldKeepTheRecordsOfAForgottenReader(String how, boolean isAtOpen) throws IOException {
         final Path file = directory.resolve("tidemark.positions");
         final byte[] older;
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             for (int i = 0; i < 20; i++) {
                 log.append(new byte[10]);
             }

@@ -207,7 +207,7 @@ class SalvageTest {
 
     @Test
     void shouldSalvageAtOpenOnlyIfAsked() throws IOException {
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             fill(log, 5);
         }
         flipInRecord(directory.resolve("log-0"), 2);
@@ -215,7 +215,7 @@ class SalvageTest {
         assertThrows(CorruptLogException.class, () -> Log.open(directory));
 
         final LogConfig unattended =
-                LogConfig.builder().onCorruption(OnCorruption.SALVAGE).build();
+                Unflushed.builder().onCorruption(OnCorruption.SALVAGE).build();
         try (Warnings warnings = new Warnings();
                 Log log = Log.openShared(directory, unattended)) {
             assertEquals(List.of(0L, 1L, 3L, 4L), offsets(log));
@@ -231,7 +231,7 @@ class SalvageTest {
 
     @Test
     void shouldNotStartOverWhenTheLogDirectoryIsGone() throws IOException {
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             fill(log, 5);
             log.positions().commit("reader", 3);
         }
@@ -295,7 +295,7 @@ class SalvageTest {
                 .getMessage()
                 .contains("not a data directory"));
         assertFalse(Files.exists(missing));
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             fill(log, 1);
             assertTrue(assertThrows(StorageException.class, () -> Log.salvage(directory))
                     .getMessage()

@@ -26,7 +26,7 @@ import java.util.TreeMap;
 final class SampleLog {
     static final Path DIRECTORY = Path.of("/data");
     static final String LOG = "log-0/";
-    static final LogConfig CONFIG = LogConfig.builder()
+    static final LogConfig CONFIG = Unflushed.builder()
             .segmentBytes(1024)
             .batchBytesMax(512)
             .indexIntervalBytes(200)

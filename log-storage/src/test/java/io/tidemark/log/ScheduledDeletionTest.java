@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ScheduledDeletionTest {
     @Test
     void shouldDurablyApplyTheHighestRequestSinceTheLastTruncation(@TempDir Path dir) {
-        try (Log log = Log.openSingleWriter(dir, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(dir, Unflushed.CONFIG)) {
             IntStream.range(0, 9).forEach(i -> log.append(new byte[1]));
             log.replica().scheduleDeleteBefore(8);
             log.truncateTo(4);
@@ -34,7 +34,7 @@ class ScheduledDeletionTest {
         final MemoryFileSystem disk = new MemoryFileSystem(1 << 16);
         final TestTime time = new TestTime();
         final LogConfig config =
-                LogConfig.builder().segmentBytes(1 << 16).batchBytesMax(1 << 16).build();
+                Unflushed.builder().segmentBytes(1 << 16).batchBytesMax(1 << 16).build();
         try (LogStore store =
                 LogStore.open(Path.of("/disk"), LogStoreConfig.defaults(), disk, time.epochClock(), time.nanoClock())) {
             final Log log = store.openLog(new TopicPartition("orders", 0), new UUID(4, 2), config);

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The active segment's file and mapping grow with its records. */
@@ -91,8 +90,8 @@ class SegmentGrowthTest {
                     LogStore.open(root, LogStoreConfig.defaults(), new SystemFileSystem(), () -> 0, () -> 0);
             try {
                 final Log log = isStandalone
-                        ? StandaloneLogs.open(store, LogConfig.defaults(), false)
-                        : store.openLog(new TopicPartition("log", 0), new UUID(1, 1), LogConfig.defaults());
+                        ? StandaloneLogs.open(store, Unflushed.CONFIG, false)
+                        : store.openLog(new TopicPartition("log", 0), new UUID(1, 1), Unflushed.CONFIG);
                 while (log.sizeBytes() < run * 5L * MIB) {
                     TestBatches.append(log, 0, "v".repeat(run * 20_000));
                     store.maintain();
@@ -117,7 +116,7 @@ class SegmentGrowthTest {
         final Path data = Path.of("/data");
         final Path file = data.resolve("log-0").resolve(LogFile.SEGMENT.nameAt(0));
         try (Log log =
-                open(data, disk, LogConfig.builder().segmentBytes(4 * MIB).build())) {
+                open(data, disk, Unflushed.builder().segmentBytes(4 * MIB).build())) {
             appendUntilTheFileHas(2 * MIB, log, disk, file);
             assertEquals(2, disk.mappings());
             appendUpTo(log, 3 * MIB / 4 + 1, 10_000);
@@ -148,15 +147,12 @@ class SegmentGrowthTest {
 
     // One size for each way to write: through the mapping, into preallocated blocks, and beyond them.
     @ParameterizedTest
-    @CsvSource({"1000, PAGE_CACHE", "10000, PAGE_CACHE", "900000, PAGE_CACHE", "10000, FSYNCED"})
-    void shouldGrowInStepsWhileSlicesStayValid(int length, LogDurability durability) throws IOException {
+    @ValueSource(ints = {1000, 10_000, 900_000})
+    void shouldGrowInStepsWhileSlicesStayValid(int length) throws IOException {
         try (Log log = open(
                         root,
                         new SystemFileSystem(),
-                        LogConfig.builder()
-                                .segmentBytes(SEGMENT_BYTES)
-                                .durability(durability)
-                                .build());
+                        Unflushed.builder().segmentBytes(SEGMENT_BYTES).build());
                 LogSlice first = new LogSlice()) {
             appendUpTo(log, 1, length);
             assertEquals(length > 3 * MIB / 4 ? 2 * MIB : MIB, fileBytes(0));
@@ -182,7 +178,7 @@ class SegmentGrowthTest {
         final MemoryFileSystem disk = new MemoryFileSystem(3 * MIB);
         final Path data = Path.of("/data");
         try (Log log =
-                open(data, disk, LogConfig.builder().segmentBytes(3 * MIB).build())) {
+                open(data, disk, Unflushed.builder().segmentBytes(3 * MIB).build())) {
             appendUpTo(log, 2 * MIB, 500_000);
             maintainUntilIdle(log);
             assertEquals(1, disk.mappings());
@@ -196,7 +192,7 @@ class SegmentGrowthTest {
     void shouldServeReadersWhileTheFileGrows() throws Exception {
         final int count = 9000;
         final ExecutorService threads = Executors.newCachedThreadPool();
-        try (Log log = Log.openShared(root, LogConfig.defaults());
+        try (Log log = Log.openShared(root, Unflushed.CONFIG);
                 ReadOnlyLog other = Log.openReadOnly(root)) {
             final Callable<?> inPlace = () -> {
                 try (LogTail tail = log.tail(0).inPlace()) {
@@ -233,7 +229,7 @@ class SegmentGrowthTest {
     void shouldKeepFlushedRecordsWhenThePowerFailsAfterAStep() throws IOException {
         final FaultyFileSystem disk = new FaultyFileSystem(1);
         final Path data = root.resolve("data");
-        try (Log log = open(data, disk, LogConfig.defaults())) {
+        try (Log log = open(data, disk, Unflushed.CONFIG)) {
             appendUpTo(log, MIB - 20_000, 3000);
             log.flush();
             for (int seed = 0; seed < 8; seed++) {
@@ -245,7 +241,7 @@ class SegmentGrowthTest {
                 PowerFailures.writeImage(disk, data, image, seed);
                 final FaultyFileSystem rebooted = new FaultyFileSystem();
                 rebooted.reboot("after");
-                try (Log recovered = open(image, rebooted, LogConfig.defaults())) {
+                try (Log recovered = open(image, rebooted, Unflushed.CONFIG)) {
                     assertTrue(recovered.logEndOffset() >= log.flushedOffset(), "seed=" + seed);
                     appendUpTo(recovered, recovered.sizeBytes() + 30_000, 3000);
                     assertRecords(recovered, recovered.logEndOffset(), 3000);
@@ -258,7 +254,7 @@ class SegmentGrowthTest {
     void shouldRejectOnlyTheBatchForWhichTheMappingCannotGrow() {
         final FaultyFileSystem disk = new FaultyFileSystem(1);
         assumeTrue(disk.canMap(root), "files are not mapped on Windows");
-        try (Log log = open(root, disk, LogConfig.defaults())) {
+        try (Log log = open(root, disk, Unflushed.CONFIG)) {
             log.append(value(0, 900_000));
             disk.failAll(FaultyFileSystem.Call.MAP, path -> true, new NoSpaceException("injected"));
             assertThrows(DiskFullException.class, () -> log.append(value(1, 900_000)));
@@ -295,7 +291,7 @@ class SegmentGrowthTest {
         private Filler() {}
 
         public static void main(String[] arguments) {
-            try (Log log = Log.open(Path.of(arguments[0]))) {
+            try (Log log = Unflushed.open(Path.of(arguments[0]))) {
                 final DiskFullException rejected =
                         assertThrows(DiskFullException.class, () -> appendUpTo(log, 20 * MIB, 100_000));
                 System.out.println("MiB=" + log.sizeBytes() / MIB + ", " + rejected.getMessage());

@@ -17,7 +17,7 @@ class SegmentMappingTest {
     @Test
     void shouldUnmapRolledSegmentsForTheirFsyncUnlessTheyAreLeased() {
         final MemoryFileSystem disk = new MemoryFileSystem(SEGMENT_BYTES);
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(SEGMENT_BYTES)
                 .batchBytesMax(SEGMENT_BYTES)
                 .build();

@@ -26,7 +26,7 @@ class SettingsEdgeTest {
     private int rejected;
 
     private static LogConfig.Builder small() {
-        return LogConfig.builder().segmentBytes(4096).batchBytesMax(1024);
+        return Unflushed.builder().segmentBytes(4096).batchBytesMax(1024);
     }
 
     /** Creates, appends to, reopens, deletes and closes a log, with retention. */
@@ -135,7 +135,7 @@ class SettingsEdgeTest {
     @Test
     void shouldRejectASegmentSmallerThanABatch() {
         assertRejected(
-                "batchBytesMax", () -> LogConfig.builder().segmentBytes(4096).build());
+                "batchBytesMax", () -> Unflushed.builder().segmentBytes(4096).build());
         try (Log log = Log.openSingleWriter(directory, small().build())) {
             final InvalidBatchException error =
                     assertThrows(InvalidBatchException.class, () -> TestBatches.append(log, 0, "x".repeat(1024)));

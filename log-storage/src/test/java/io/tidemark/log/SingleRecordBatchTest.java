@@ -91,7 +91,7 @@ class SingleRecordBatchTest {
         nowMs = 0;
         final LogStore store =
                 LogStore.open(directory, LogStoreConfig.defaults(), new SystemFileSystem(), () -> nowMs, () -> 0);
-        final LogConfig config = LogConfig.builder().segmentBytes(2 << 20).build();
+        final LogConfig config = Unflushed.builder().segmentBytes(2 << 20).build();
         final BatchBuilder batch = new BatchBuilder(8192);
         try (Log log = StandaloneLogs.open(store, config, false)) {
             for (int i = 0; i < 8000; i++) {

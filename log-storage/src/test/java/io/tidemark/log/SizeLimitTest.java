@@ -32,7 +32,7 @@ class SizeLimitTest {
     }
 
     private Log openOrders() {
-        return open("orders", LogConfig.builder().segmentBytes(1 << 16).batchBytesMax(1 << 16));
+        return open("orders", Unflushed.builder().segmentBytes(1 << 16).batchBytesMax(1 << 16));
     }
 
     private static void append(Log log, int records, int keys, byte[] value) {
@@ -107,7 +107,7 @@ class SizeLimitTest {
     }
 
     private static LogConfig.Builder unlimited() {
-        return LogConfig.builder().retentionAge(LogConfig.FOREVER).segmentBytes(4 * LIMIT);
+        return Unflushed.builder().retentionAge(LogConfig.FOREVER).segmentBytes(4 * LIMIT);
     }
 
     private void flood(Log log) {
@@ -163,7 +163,7 @@ class SizeLimitTest {
         openTable();
         final Log events = open(
                 "events",
-                LogConfig.builder()
+                Unflushed.builder()
                         .segmentBytes(4 * LIMIT)
                         .cleanupPolicy(CleanupPolicy.NONE)
                         .retentionBytes(0));
@@ -214,20 +214,8 @@ class SizeLimitTest {
         assertFillsExactly(first, second.get());
     }
 
-    @Test
-    void shouldKeepCountingHeldAppends() {
-        openTable();
-        final Log first = open("first", queue().durability(LogDurability.FSYNCED));
-        first.holdAppends();
-        append(first, 100, 1, VALUE);
-        final Log second = open("second", queue());
-        second.append(VALUE);
-        first.releaseAppends();
-        assertFillsExactly(first, second);
-    }
-
     private static LogConfig.Builder queue() {
-        return LogConfig.builder().segmentBytes(4 * LIMIT).cleanupPolicy(CleanupPolicy.NONE);
+        return Unflushed.builder().segmentBytes(4 * LIMIT).cleanupPolicy(CleanupPolicy.NONE);
     }
 
     private static void assertFillsExactly(Log first, Log second) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StackOverflowTest {
     private static final int SUCCESSES = 20;
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(16_384).batchBytesMax(16_384).build();
+            Unflushed.builder().segmentBytes(16_384).batchBytesMax(16_384).build();
 
     @TempDir(factory = MemoryDisk.class)
     Path directory;
@@ -118,7 +118,7 @@ class StackOverflowTest {
     void shouldKeepAppendingAfterALongRunOfSmallRecords() throws Exception {
         final int run = 3000;
         final byte[] value = new byte[100];
-        try (Log log = Log.open(directory)) {
+        try (Log log = Unflushed.open(directory)) {
             for (int i = 0; i < run; i++) {
                 log.append(value);
             }

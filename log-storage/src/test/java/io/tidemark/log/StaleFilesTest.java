@@ -49,7 +49,7 @@ class StaleFilesTest {
     private record Content(long start, long end, List<String> records, Map<String, Long> positions) {}
 
     private static LogConfig config(boolean isCompacted) {
-        return LogConfig.builder()
+        return Unflushed.builder()
                 .cleanupPolicy(isCompacted ? CleanupPolicy.COMPACT : CleanupPolicy.DELETE)
                 .segmentBytes(1024)
                 .batchBytesMax(512)
@@ -131,7 +131,7 @@ class StaleFilesTest {
                 assertEquals(0, Log.salvage(copy).lostOffsets(), "salvage, " + where);
             }
             for (int run = 0; run < 2; run++) {
-                try (Log log = Log.openSingleWriter(copy, LogConfig.defaults())) {
+                try (Log log = Log.openSingleWriter(copy, Unflushed.CONFIG)) {
                     assertEquals(expected, contentOf(log), "salvaged=" + isSalvaged + ", run " + run + ", " + where);
                 }
             }

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class StoreGrowthTest {
     private static final UUID TOPIC = new UUID(4, 2);
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(1 << 12).batchBytesMax(1 << 12).build();
+            Unflushed.builder().segmentBytes(1 << 12).batchBytesMax(1 << 12).build();
     private static final int LOGS = SealedOffsets.MANY_LOGS + 1;
     private static final TopicPartition LAST = name(LOGS - 1);
 

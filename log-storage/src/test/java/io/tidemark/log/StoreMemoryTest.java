@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 class StoreMemoryTest {
     private static final int INDEX_BYTES = 256 * 1024;
     private static final LogConfig DENSE =
-            LogConfig.builder().segmentBytes(16 << 20).indexIntervalBytes(1).build();
+            Unflushed.builder().segmentBytes(16 << 20).indexIntervalBytes(1).build();
 
     @TempDir
     Path directory;
@@ -89,7 +89,7 @@ class StoreMemoryTest {
                 LogStoreConfig.builder().segmentMemoryBytes(10 * 256).build();
         try (LogStore store = LogStore.open(directory, config)) {
             final LogConfig small =
-                    LogConfig.builder().segmentBytes(4096).batchBytesMax(4096).build();
+                    Unflushed.builder().segmentBytes(4096).batchBytesMax(4096).build();
             final Log log = open(store, 1, small).get(0);
             append(log, 11, 3_000);
             store.maintain();
@@ -104,18 +104,6 @@ class StoreMemoryTest {
             assertTrue(segments < 60, "segments=" + segments);
             assertTrue(store.memory().enlargedSegments() > 0);
             assertReadable(log, 7);
-        }
-    }
-
-    @Test
-    void shouldKeepNoWriteBufferPerLog() {
-        try (LogStore store = LogStore.open(directory, LogStoreConfig.defaults())) {
-            final Log log = open(store, 1, DENSE).get(0);
-
-            append(log, 1, 30_000);
-
-            assertEquals(0, log.core().active().writer().bufferBytes());
-            assertReadable(log, 1);
         }
     }
 }

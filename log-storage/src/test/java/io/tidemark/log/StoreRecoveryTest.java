@@ -21,7 +21,7 @@ class StoreRecoveryTest {
 
     @Test
     void shouldCountAnErrorAsAFailedRecovery() {
-        final LogConfig config = LogConfig.builder().segmentBytes(1 << 20).build();
+        final LogConfig config = Unflushed.builder().segmentBytes(1 << 20).build();
         final LogStore crashed = LogStore.open(root, LogStoreConfig.defaults());
         crashed.openLog(new TopicPartition("orders", 0), new UUID(1, 1), config).append(new byte[1]);
         crashed.abandon();

@@ -33,7 +33,7 @@ class StoreScaleTest {
     private static final UUID TOPIC = new UUID(4, 2);
     /** Small segments, because the test file system reads the whole file at each fsync. */
     private static final LogConfig CONFIG =
-            LogConfig.builder().segmentBytes(1 << 18).batchBytesMax(1 << 18).build();
+            Unflushed.builder().segmentBytes(1 << 18).batchBytesMax(1 << 18).build();
 
     private static final int LOGS = Integer.getInteger("tidemark.logs", 300);
     private static final int WRITERS_MAX = Integer.getInteger("tidemark.writers", 20);
@@ -206,7 +206,7 @@ class StoreScaleTest {
     @Test
     @Tag("slow")
     void shouldNotReadTheDataOfCleanlyClosedLogs() throws IOException {
-        final LogConfig config = LogConfig.builder().segmentBytes(1 << 20).build();
+        final LogConfig config = Unflushed.builder().segmentBytes(1 << 20).build();
         try (LogStore store = open()) {
             for (int i = 0; i < 20; i++) {
                 final Log log = store.openLog(name(i), TOPIC, config);
@@ -232,7 +232,7 @@ class StoreScaleTest {
     // The same holds for a queue whose records were all taken and deleted.
     @Test
     void shouldNotReadTheDataOfLogsWhoseRecordsWereAllDeleted() throws IOException {
-        final LogConfig config = LogConfig.builder().segmentBytes(1 << 22).build();
+        final LogConfig config = Unflushed.builder().segmentBytes(1 << 22).build();
         try (LogStore store = open()) {
             final Log log = store.openLog(name(0), TOPIC, config);
             for (int i = 0; i < 40; i++) {

@@ -36,7 +36,7 @@ class StoreScrubberTest {
     private static final int STEPS = 100;
     private static final UUID TOPIC = new UUID(3, 3);
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(4096)
             .batchBytesMax(1024)
             .retentionAge(LogConfig.FOREVER)

@@ -70,8 +70,8 @@ class StoredSettingsTest {
         }
         assertEquals(0, warnings.count(directory.toString()));
 
-        final Duration week = LogConfig.defaults().retentionAge();
-        Log.openSingleWriter(directory, LogConfig.builder().retentionAge(week).build())
+        final Duration week = Unflushed.CONFIG.retentionAge();
+        Log.openSingleWriter(directory, Unflushed.builder().retentionAge(week).build())
                 .close();
         try (Log log = Log.open(directory)) {
             assertEquals(ALL.toBuilder().retentionAge(week).build(), log.config());
@@ -82,9 +82,9 @@ class StoredSettingsTest {
     @Test
     void shouldTrackWhatWasSetWithoutChangingEquality() {
         final LogConfig set =
-                LogConfig.builder().cleanupPolicy(CleanupPolicy.DELETE).build();
-        assertEquals(LogConfig.defaults(), set);
-        assertEquals(LogConfig.defaults().hashCode(), set.hashCode());
+                Unflushed.builder().cleanupPolicy(CleanupPolicy.DELETE).build();
+        assertEquals(Unflushed.CONFIG, set);
+        assertEquals(Unflushed.CONFIG.hashCode(), set.hashCode());
         assertNotEquals(
                 set, set.toBuilder().compactionLagMax(Duration.ofDays(1)).build());
         assertEquals(
@@ -96,10 +96,10 @@ class StoredSettingsTest {
     @Test
     void shouldStoreAReconfigurationBeforeItReturns() {
         table.open(disk, DATA);
-        table.store.reconfigure(PARTITION, LogConfig.builder().retentionBytes(5).build());
+        table.store.reconfigure(PARTITION, Unflushed.builder().retentionBytes(5).build());
         assertEquals(CleanupPolicy.COMPACT, table.log.config().cleanupPolicy());
         table.store.abandon();
-        assertEquals(5, reopen(LogConfig.builder()).config().retentionBytes());
+        assertEquals(5, reopen(Unflushed.builder()).config().retentionBytes());
         assertEquals(CleanupPolicy.COMPACT, table.log.config().cleanupPolicy());
     }
 
@@ -117,7 +117,7 @@ class StoredSettingsTest {
             @Override
             public void failed(TopicPartition log, StorageException cause, int done, int total) {}
         }));
-        assertEquals(CleanupPolicy.COMPACT, reopen(LogConfig.builder()).config().cleanupPolicy());
+        assertEquals(CleanupPolicy.COMPACT, reopen(Unflushed.builder()).config().cleanupPolicy());
     }
 
     @Test
@@ -125,8 +125,8 @@ class StoredSettingsTest {
         table.config.compactionLagMax(Duration.ofHours(1));
         table.open(disk, DATA);
         assertThrows(
-                IllegalArgumentException.class, () -> reopen(LogConfig.builder().compactionLagMin(Duration.ofDays(1))));
-        assertEquals(Duration.ZERO, reopen(LogConfig.builder()).config().compactionLagMin());
+                IllegalArgumentException.class, () -> reopen(Unflushed.builder().compactionLagMin(Duration.ofDays(1))));
+        assertEquals(Duration.ZERO, reopen(Unflushed.builder()).config().compactionLagMin());
     }
 
     @ParameterizedTest
@@ -152,11 +152,11 @@ class StoredSettingsTest {
         }
 
         for (int open = 1; open <= 2; open++) {
-            reopen(LogConfig.builder());
+            reopen(Unflushed.builder());
             assertEquals(0, startAfterAMonth());
             assertEquals(open, warnings.count("policy of the log is unknown", "table-0"));
         }
-        reopen(LogConfig.builder().cleanupPolicy(CleanupPolicy.DELETE));
+        reopen(Unflushed.builder().cleanupPolicy(CleanupPolicy.DELETE));
         assertEquals(3, startAfterAMonth());
     }
 
@@ -167,7 +167,7 @@ class StoredSettingsTest {
         table.append("a=1", "a=2");
         table.close();
         deleteAsIfNeverStored();
-        reopen(LogConfig.builder());
+        reopen(Unflushed.builder());
         assertEquals(1, warnings.count("the defaults apply", "table-0"));
         assertEquals(2, startAfterAMonth());
     }
@@ -180,12 +180,12 @@ class StoredSettingsTest {
         table.append("a=1");
         SmallFile.replace(disk, FILE, content);
 
-        reopen(LogConfig.builder());
+        reopen(Unflushed.builder());
         assertEquals(0, startAfterAMonth());
-        reopen(LogConfig.builder().cleanupPolicy(CleanupPolicy.DELETE));
+        reopen(Unflushed.builder().cleanupPolicy(CleanupPolicy.DELETE));
         assertEquals(0, startAfterAMonth());
         assertEquals(2, warnings.count("corrupt", "table-0"));
-        assertEquals(LogConfig.FOREVER, reopen(LogConfig.builder()).config().retentionAge());
+        assertEquals(LogConfig.FOREVER, reopen(Unflushed.builder()).config().retentionAge());
         assertEquals(2, warnings.count("corrupt", "table-0"));
     }
 
@@ -193,9 +193,9 @@ class StoredSettingsTest {
     void shouldNeitherReadNorStoreTheSettingsOfAReplica() {
         table.open(disk, DATA).close();
         assertEquals(
-                LogConfig.defaults(),
+                Unflushed.CONFIG,
                 table.store
-                        .openReplica(PARTITION, ID, LogConfig.defaults(), () -> 0)
+                        .openReplica(PARTITION, ID, Unflushed.CONFIG, () -> 0)
                         .config());
         final TopicPartition other = new TopicPartition("other", 0);
         table.store.openReplica(other, ID, ALL, () -> 0);

@@ -40,7 +40,7 @@ class StreamedBatchTest {
 
     private final long seed = Long.getLong("tidemark.seed", 29);
     private final SplittableRandom random = new SplittableRandom(seed);
-    private final LogConfig.Builder config = LogConfig.builder()
+    private final LogConfig.Builder config = Unflushed.builder()
             .cleanupPolicy(CleanupPolicy.COMPACT)
             .segmentBytes(32 << 20)
             .batchBytesMax(16 << 20);

@@ -49,7 +49,7 @@ class TailCursorTest {
     void shouldShowTheSameRecordsAsTheCopyingApi(long seed) throws InterruptedException {
         System.out.println("replay with -Dcursor.seed=" + seed);
         random = new Random(seed);
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .segmentBytes(1 << 20)
                 .cleanupPolicy(CleanupPolicy.COMPACT)
                 .build();

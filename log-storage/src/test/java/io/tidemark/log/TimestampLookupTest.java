@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Compares timestamp lookups with a list, across restarts and truncations. */
 class TimestampLookupTest {
-    private static final LogConfig SMALL = LogConfig.builder()
+    private static final LogConfig SMALL = Unflushed.builder()
             .segmentBytes(1024)
             .batchBytesMax(1024)
             .indexIntervalBytes(1)
@@ -124,7 +124,7 @@ class TimestampLookupTest {
     @ParameterizedTest
     @EnumSource(Compression.class)
     void shouldLookIntoBatches(Compression compression) {
-        try (Log log = Log.openSingleWriter(directory, LogConfig.defaults())) {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
             final BatchBuilder batch = timed(compression, 300, 50, 40, 70, 60, 90);
             assertEquals(
                     compression,
@@ -144,7 +144,7 @@ class TimestampLookupTest {
     void shouldFindBatchesByTheTimeOfTheirAppend() {
         final TestClock clock = new TestClock(1000);
         final LogConfig config =
-                LogConfig.builder().timestampType(TimestampType.APPEND_TIME).build();
+                Unflushed.builder().timestampType(TimestampType.APPEND_TIME).build();
         try (LogStore store = clock.store(directory);
                 Log log = store.openLog(new TopicPartition("log", 0), store.newId(), config)) {
             append(log, 5, 9_999_999, 6);
@@ -162,7 +162,7 @@ class TimestampLookupTest {
     // ST-23: a timestamp too far from the clock, in either direction, is replaced by the append time.
     @Test
     void shouldReplaceTimesThatLieTooFarFromTheClock() {
-        final LogConfig config = LogConfig.builder()
+        final LogConfig config = Unflushed.builder()
                 .timestampDifferenceMax(Duration.ofSeconds(1))
                 .build();
         try (LogStore store = new TestClock(10_000).store(directory);
@@ -188,7 +188,7 @@ class TimestampLookupTest {
         System.err.println("seed=" + seed + "; replay: -Dtest=TimestampLookupTest -Dtidemark.seed=" + seed);
         final SplittableRandom random = new SplittableRandom(seed);
         for (int run = 0; run < 3; run++) {
-            final LogConfig config = LogConfig.builder()
+            final LogConfig config = Unflushed.builder()
                     .segmentBytes(1024 + random.nextInt(3000))
                     .batchBytesMax(1024)
                     .indexIntervalBytes(1 + random.nextInt(600))

@@ -21,7 +21,7 @@ class TruncationRaceTest {
     private static final Path DATA = Path.of("/data");
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final UUID TOPIC = new UUID(4, 2);
-    private static final LogConfig CONFIG = LogConfig.builder()
+    private static final LogConfig CONFIG = Unflushed.builder()
             .segmentBytes(4096)
             .batchBytesMax(1024)
             .retentionAge(LogConfig.FOREVER)

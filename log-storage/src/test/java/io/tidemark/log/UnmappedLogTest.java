@@ -81,7 +81,7 @@ class UnmappedLogTest {
 
     @Test
     void shouldNotAllocateAWholeSegment() throws IOException {
-        open(LogConfig.builder()).append(value(10, 1));
+        open(Unflushed.builder()).append(value(10, 1));
         store.maintain();
         assertTrue(Files.size(file(FIRST)) <= 128 << 10);
     }
@@ -89,7 +89,7 @@ class UnmappedLogTest {
     @Test
     void shouldTruncateCompactAndDeleteWhileASliceIsOpen() throws IOException {
         final Log log =
-                open(LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).cleanupPolicy(CleanupPolicy.COMPACT));
+                open(Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).cleanupPolicy(CleanupPolicy.COMPACT));
         for (int i = 0; i < 20; i++) {
             log.append(value(1, 0), value(200, i));
         }
@@ -109,7 +109,7 @@ class UnmappedLogTest {
 
     @Test
     void shouldDeleteALogInTheMiddleOfItsCompaction() throws IOException {
-        final Log log = open(LogConfig.builder().segmentBytes(3 << 20).cleanupPolicy(CleanupPolicy.COMPACT));
+        final Log log = open(Unflushed.builder().segmentBytes(3 << 20).cleanupPolicy(CleanupPolicy.COMPACT));
         for (int i = 0; i < 40; i++) {
             log.append(value(1, i / 2), value(100_000, i));
         }
@@ -127,7 +127,7 @@ class UnmappedLogTest {
     void shouldWaitForASlowFsyncBeforeItRenamesADeletedLog() throws Exception {
         final StalledFileSystem stalled =
                 new StalledFileSystem(files, StalledFileSystem.Call.FORCE, path -> path.endsWith(FIRST));
-        final Log log = open(stalled.fileSystem(), LogConfig.builder());
+        final Log log = open(stalled.fileSystem(), Unflushed.builder());
         log.append(value(10, 1));
         final Thread flush = new Thread(log.core().backgroundFlush()::run);
         final FutureTask<Boolean> deleted = new FutureTask<>(() -> store.delete(PARTITION, TOPIC_ID));
@@ -148,7 +148,7 @@ class UnmappedLogTest {
 
     @Test
     void shouldBoundTheHeapThatOpenSlicesHold() {
-        final Log log = open(LogConfig.builder());
+        final Log log = open(Unflushed.builder());
         for (int i = 0; i < 8; i++) {
             log.append(value(300_000, i));
         }
@@ -174,7 +174,7 @@ class UnmappedLogTest {
 
     @Test
     void shouldNotCopyAsMuchAsACorruptLengthSays() throws IOException {
-        final Log log = open(LogConfig.builder());
+        final Log log = open(Unflushed.builder());
         for (int i = 0; i < 8; i++) {
             log.append(value(300_000, i));
         }
@@ -186,7 +186,7 @@ class UnmappedLogTest {
 
     @Test
     void shouldWaitForAScannerThatOpensEveryFileBriefly() {
-        final Log log = open(LogConfig.builder().segmentBytes(1024).batchBytesMax(1024));
+        final Log log = open(Unflushed.builder().segmentBytes(1024).batchBytesMax(1024));
         final List<Call> calls = List.of(Call.OPEN, Call.RENAME, Call.DELETE);
         for (int i = 0; i < 18; i++) {
             files.failNth(calls.get(i % 3), 1 + i / 3 % 2, new FileSystemException("sharing violation"));
@@ -204,7 +204,7 @@ class UnmappedLogTest {
     @Tag("slow")
     void shouldKeepFlushingWhileAnotherProgramHoldsAnExpiredSegment() throws IOException {
         final Log log =
-                open(LogConfig.builder().segmentBytes(1024).batchBytesMax(1024).flushInterval(Duration.ofMillis(1)));
+                open(Unflushed.builder().segmentBytes(1024).batchBytesMax(1024).flushInterval(Duration.ofMillis(1)));
         for (int i = 0; i < 4; i++) {
             log.append(value(600, i));
         }

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests directories that this version never writes, and ambiguous names. */
 class UnusualDirectoriesTest {
     private static final LogConfig SMALL =
-            LogConfig.builder().segmentBytes(4096).batchBytesMax(1024).build();
+            Unflushed.builder().segmentBytes(4096).batchBytesMax(1024).build();
     private static final String FIRST = "00000000000000000000";
     /** How often readers race for the indexes of a log that was just opened; jcstress does it more often. */
     private static final int ROUNDS = Integer.getInteger("tidemark.index.rounds", 50);
@@ -215,11 +215,11 @@ class UnusualDirectoriesTest {
                 ignoringCase,
                 SystemEpochClock.INSTANCE,
                 SystemNanoClock.INSTANCE)) {
-            final Log log = store.openLog(new TopicPartition("Orders", 0), new UUID(1, 1), LogConfig.defaults());
+            final Log log = store.openLog(new TopicPartition("Orders", 0), new UUID(1, 1), Unflushed.CONFIG);
             TestBatches.append(log, 1, "a");
             final StorageException rejected = assertThrows(
                     StorageException.class,
-                    () -> store.openLog(new TopicPartition("orders", 0), new UUID(2, 2), LogConfig.defaults()));
+                    () -> store.openLog(new TopicPartition("orders", 0), new UUID(2, 2), Unflushed.CONFIG));
             assertTrue(String.valueOf(rejected.getMessage()).contains("differs in case only"), rejected.getMessage());
             TestBatches.append(log, 1, "b");
             assertEquals(List.of("0@1=a", "1@1=b"), TestBatches.records(log, 0));

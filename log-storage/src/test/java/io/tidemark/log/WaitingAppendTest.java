@@ -27,7 +27,7 @@ class WaitingAppendTest {
     /** What a batch adds to a value of about the limit's size. */
     private static final int OVERHEAD = 72;
 
-    private static final LogConfig QUEUE = LogConfig.builder()
+    private static final LogConfig QUEUE = Unflushed.builder()
             .cleanupPolicy(CleanupPolicy.NONE)
             .segmentBytes(1 << 20)
             .build();
@@ -199,7 +199,7 @@ class WaitingAppendTest {
                 LogStoreConfig.builder().reserveBytes(1 << 20).build();
         try (LogStore store = LogStore.open(root, config, disk, SystemEpochClock.INSTANCE, SystemNanoClock.INSTANCE)) {
             final Log log = store.openShared(
-                    "queue", LogConfig.builder().segmentBytes(1 << 20).build());
+                    "queue", Unflushed.builder().segmentBytes(1 << 20).build());
             disk.usableBytes(1 << 20);
             assertThrows(DiskFullException.class, () -> log.appendWaiting(null, new byte[1], Duration.ofMillis(5)));
             final Producer producer = produce(log, 1);

@@ -261,6 +261,7 @@ class LaneSyncTest extends LaneFixture {
             LogConfig config = LogConfig.builder()
                     .segmentBytes(64 * 1024)
                     .batchBytesMax(4096)
+                    .flushInterval(LogConfig.FOREVER)
                     .build();
             node.opener = logDirectory -> store.openLog(new TopicPartition("t", 0), new UUID(1, 1), config);
             PartitionId pid = fsynced(0);

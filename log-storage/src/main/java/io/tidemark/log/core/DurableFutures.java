@@ -101,7 +101,7 @@ public final class DurableFutures implements FlushWaiters.Listener {
     }
 
     private void requireAppended(long offset) {
-        final long end = log.appender().end();
+        final long end = segments.view().endOffset();
         if (offset >= end) {
             throw new IllegalArgumentException("offset has no record yet: log=" + context.partition() + ", offset="
                     + offset + ", logEndOffset=" + end + "; pass an offset that an append has returned");

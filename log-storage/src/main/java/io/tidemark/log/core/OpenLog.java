@@ -177,9 +177,9 @@ public final class OpenLog implements SizeLimit.Counted {
         pages = new ReadPages(owners, reader);
         active = new ActiveSegment(owners);
         appender = new LogAppender(owners, active, reader.transactions());
-        ownership = new WriterGuard(context.partition(), isShared, appender::release);
+        ownership = new WriterGuard(context.partition(), isShared);
         writes = new GuardedWrites(owners, appender, active, ownership, () -> listener.ownerWork(this));
-        flusher = new LogFlusher(owners, appender, active, recovered.epochsStored());
+        flusher = new LogFlusher(owners, active, recovered.epochsStored());
         backgroundFlush = new BackgroundFlush(owners, active);
         removal = new SegmentRemoval(owners);
         snapshots = new SnapshotFiles(owners, reader);
@@ -327,8 +327,6 @@ public final class OpenLog implements SizeLimit.Counted {
             status.requireWritable();
             // A truncation changes files by name, so it must stop if another program has replaced the active segment.
             active.fileCheck().requireActive();
-            // Buffered batches have offsets but are not in the view yet, so the truncation would not see them.
-            appender.settle();
             final long end;
             // The uploader claims records under this lock, so it cannot do so between the check and the truncation.
             synchronized (status.flushLock()) {
@@ -410,7 +408,7 @@ public final class OpenLog implements SizeLimit.Counted {
             // Appends set it, but a scheduled deletion or a timed flush must also proceed when no append follows.
             if (work > 0
                     || retention.hasScheduled()
-                    || (isShared ? flusher.flushDueMs() <= nowMs + FLUSH_NEAR_MS : hasFlushPolicy())) {
+                    || (isShared ? flusher.flushDueMs() <= nowMs + FLUSH_NEAR_MS : awaitsScheduledFlush())) {
                 status.changed().set();
             }
             return work;
@@ -424,11 +422,14 @@ public final class OpenLog implements SizeLimit.Counted {
         }
     }
 
-    /** Whether the log flushes by record count or by time. Unless it is shared, it is then checked in every cycle. */
-    private boolean hasFlushPolicy() {
+    /**
+     * Whether the log has records to flush by count or by time. Unless it is shared, it is then checked in every cycle.
+     */
+    private boolean awaitsScheduledFlush() {
         final LogConfig config = settings.config();
-        return config.flushRecords() != LogConfig.UNLIMITED
-                || !config.flushInterval().equals(LogConfig.FOREVER);
+        return segments.view().endOffset() > flushedOffset()
+                && (config.flushRecords() != LogConfig.UNLIMITED
+                        || !config.flushInterval().equals(LogConfig.FOREVER));
     }
 
     /**
@@ -601,8 +602,6 @@ public final class OpenLog implements SizeLimit.Counted {
             // next open does not find. This fails the log instead.
             active.fileCheck().checkAtClose();
             if (!status.isFailed()) {
-                // Buffered batches must reach the file before the flush below.
-                appender.settle();
                 snapshots.writePending();
                 flusher.finish();
                 retention.ages().save();
@@ -627,7 +626,7 @@ public final class OpenLog implements SizeLimit.Counted {
                 // The close throws for a failure that it has found itself. It throws for an earlier one only if no call
                 // has reported it, and a standalone log, which has no other copy, may have lost records.
                 final boolean mayHaveLost =
-                        active.fileCheck().hasFoundLoss() || appender.end() > flushPoint.flushedOffset();
+                        active.fileCheck().hasFoundLoss() || segments.view().endOffset() > flushPoint.flushedOffset();
                 return !hadFailed || (context.isStandalone() && mayHaveLost) ? status.unreportedFailure() : null;
             }
         } catch (final IOException | RuntimeException | Error e) {
@@ -662,8 +661,6 @@ public final class OpenLog implements SizeLimit.Counted {
 
     /** Releases all mappings and files; leases remain valid. */
     private void retireAll() throws IOException {
-        // While appends are held, a flush on another thread would write them to the files that are closed below.
-        appender.abandon();
         // An error may have left segments that are out of the view but still mapped. The loop below would miss them.
         removal.retireExpired();
         active.fileCheck().end();

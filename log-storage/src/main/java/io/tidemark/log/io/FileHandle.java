@@ -43,7 +43,7 @@ public interface FileHandle extends Closeable {
     void truncate(long size) throws IOException;
 
     /**
-     * Flushes all writes to disk, including those made through mappings.
+     * Flushes all writes to disk. See {@link FileSystem#flushesMappings()} for those made through mappings.
      *
      * @throws IOException if it may not be durable; a successful retry does not imply durability
      */

@@ -274,6 +274,16 @@ public interface FileSystem {
     }
 
     /**
+     * Tests whether {@link FileHandle#force()} also flushes what was stored into a mapping. Otherwise logs write with
+     * system calls, and use mappings only to read.
+     *
+     * @return true by default
+     */
+    default boolean flushesMappings() {
+        return true;
+    }
+
+    /**
      * Returns whether Windows's rules for open files and directories apply. A store then uses this file system through
      * {@link WindowsFileSystem}.
      *

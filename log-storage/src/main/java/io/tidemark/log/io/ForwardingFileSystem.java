@@ -179,6 +179,11 @@ public abstract class ForwardingFileSystem implements FileSystem {
     }
 
     @Override
+    public boolean flushesMappings() {
+        return delegate.flushesMappings();
+    }
+
+    @Override
     public boolean isWindows() {
         return delegate.isWindows();
     }

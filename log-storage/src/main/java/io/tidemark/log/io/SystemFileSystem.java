@@ -91,6 +91,12 @@ public final class SystemFileSystem implements FileSystem {
         return !isWindows() && !NOT_SPARSE.contains(typeOf(directory));
     }
 
+    /** {@link FileChannel#force} does not promise it, and only Linux is known to. */
+    @Override
+    public boolean flushesMappings() {
+        return IS_LINUX;
+    }
+
     @Override
     public boolean isWindows() {
         return OsErrors.IS_WINDOWS;
@@ -173,7 +179,7 @@ public final class SystemFileSystem implements FileSystem {
             WindowsFileSystem.adapt(this).syncDirectory(directory);
             return;
         }
-        // Unlike a FileChannel, this channel ignores interrupts. Its fsync runs on the calling thread.
+        // Unlike a FileChannel, this channel ignores interrupts.
         try (AsynchronousFileChannel channel =
                 OsErrors.open(directory, () -> AsynchronousFileChannel.open(directory, READ))) {
             channel.force(true);

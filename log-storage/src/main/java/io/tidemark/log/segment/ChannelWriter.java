@@ -27,45 +27,35 @@ final class ChannelWriter {
 
     private WeakReference<ByteBuffer> lastView = new WeakReference<>(staged);
 
-    /** Copies a batch, or just its header, to the staging buffer. Keeps the bytes before {@code at}. */
-    void stage(int at, DirectBuffer batch, int from, int length) {
-        if (staged.capacity() - at < length) {
-            final ByteBuffer larger = ByteBuffer.allocateDirect(BitUtil.findNextPositivePowerOfTwo(at + length));
-            staged = larger.put(staged.clear().limit(at));
+    /** Copies a batch, or just its header, to the staging buffer. */
+    void stage(DirectBuffer batch, int from, int length) {
+        if (staged.capacity() < length) {
+            staged = ByteBuffer.allocateDirect(BitUtil.findNextPositivePowerOfTwo(length));
             stagedBuffer.wrap(staged);
         }
-        stagedBuffer.putBytes(at, batch, from, length);
+        stagedBuffer.putBytes(0, batch, from, length);
     }
 
-    void completeHeader(int at, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp) {
+    void completeHeader(long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp) {
         if (stamp != null) {
-            stamp.store(stagedBuffer, at);
+            stamp.store(stagedBuffer, 0);
         }
-        stagedBuffer.putLong(at + BatchDescriptor.BASE_OFFSET, baseOffset, BIG_ENDIAN);
-        stagedBuffer.putInt(at + BatchDescriptor.LEADER_EPOCH, leaderEpoch, BIG_ENDIAN);
+        stagedBuffer.putLong(BatchDescriptor.BASE_OFFSET, baseOffset, BIG_ENDIAN);
+        stagedBuffer.putInt(BatchDescriptor.LEADER_EPOCH, leaderEpoch, BIG_ENDIAN);
     }
 
-    /** Any thread may call this, and may get an earlier value. */
-    int bufferBytes() {
-        return stagedBuffer.capacity();
-    }
-
-    long maxTimestamp(int at) {
-        return BatchDescriptor.maxTimestamp(stagedBuffer, at);
-    }
-
-    void writeStaged(FileHandle file, int length, int position) throws IOException {
-        file.write(staged.clear().limit(length), position);
+    long maxTimestamp() {
+        return BatchDescriptor.maxTimestamp(stagedBuffer, 0);
     }
 
     /**
-     * Like {@link #writeStaged}, but leaves no valid batch if it throws for lack of space. A write may stop within the
+     * Writes the staged bytes, but leaves no valid batch if it throws for lack of space. A write may stop within the
      * zeros that end a batch, and recovery would accept that batch. Erasing it is better than accepting it, because a
      * mapped read of its unallocated end can fault.
      */
     void writeStagedOverZeros(FileHandle file, int length, int position) throws IOException {
         try {
-            writeStaged(file, length, position);
+            file.write(staged.clear().limit(length), position);
         } catch (final NoSpaceException e) {
             if (!hasStaged(file, length, position) || tryErase(file, length, position)) {
                 throw e;

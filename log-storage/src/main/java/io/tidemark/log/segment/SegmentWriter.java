@@ -42,7 +42,6 @@ public final class SegmentWriter {
      * @param extentMax bytes of the largest extent
      * @param reserve the reserve that is asked before blocks are written
      * @param owedBytes the space that the indexes of rolled segments will take
-     * @param isGathering whether batches are collected and written through the channel, not stored into the mapping
      * @param storesAllSizes whether large batches use the mapping too, so that maintenance prepares their pages. That
      *     makes one writer faster but costs more CPU time, which a broker needs for its other logs.
      */
@@ -54,7 +53,6 @@ public final class SegmentWriter {
             int extentMax,
             DiskReserve reserve,
             LongSupplier owedBytes,
-            boolean isGathering,
             boolean storesAllSizes) {}
 
     /**
@@ -102,11 +100,6 @@ public final class SegmentWriter {
 
     private final Segment segment;
     private final FileHandle file;
-    /** Holds the gathered batches. Every write borrows one from the store, and only a hold keeps it. */
-    private volatile @Nullable ChannelWriter gatherer;
-    /** Whether the last batch borrowed the gatherer. The appender's. */
-    private boolean isBorrowed;
-
     /** The mapping whose reference the segment holds. Only the appender replaces it. */
     private volatile Mapping current;
     /** The contents of {@link #current}. The appender's. */
@@ -122,8 +115,10 @@ public final class SegmentWriter {
     /** Extents grow with the bytes written since this size, so reopening a large segment preallocates little. */
     private final int initialSize;
 
-    private final boolean isCopyOnWrite;
-    /** Whether the mapping may be written. On a copy-on-write file system, any write can run out of space. */
+    /**
+     * Whether the mapping may be written. On a copy-on-write file system, any write can run out of space. Outside
+     * Linux, an fsync may skip what was stored there.
+     */
     private final boolean canStore;
 
     private final Settings settings;
@@ -141,7 +136,6 @@ public final class SegmentWriter {
     private long stagedMaxTimestamp;
 
     private boolean stopped;
-    private int gathered;
 
     /**
      * Creates an instance.
@@ -151,8 +145,7 @@ public final class SegmentWriter {
     public SegmentWriter(Segment segment, Settings settings) throws IOException {
         this.segment = segment;
         this.settings = settings;
-        isCopyOnWrite = settings.reserve().isCopyOnWrite();
-        canStore = !isCopyOnWrite && !segment.isCopied();
+        canStore = !settings.reserve().isCopyOnWrite() && segment.canFlushMapping();
         pattern = new WritePattern(canStore);
         final int size = segment.size();
         capacity = Math.max(settings.segmentBytes(), size);
@@ -237,7 +230,7 @@ public final class SegmentWriter {
     }
 
     private int extentMax() {
-        return pattern.isStoring() || settings.storesAllSizes() || settings.isGathering()
+        return pattern.isStoring() || settings.storesAllSizes()
                 ? settings.extentMax()
                 : Math.min(settings.extentMax(), CHANNEL_EXTENT_MAX);
     }
@@ -251,13 +244,8 @@ public final class SegmentWriter {
         return segment;
     }
 
-    public int bufferBytes() {
-        final ChannelWriter kept = gatherer;
-        return kept == null ? 0 : kept.bufferBytes();
-    }
-
     public boolean isEmptyAndSmallerThan(int sizeInBytes) {
-        return sizeInBytes > capacity && segment.size() + gathered == 0;
+        return sizeInBytes > capacity && segment.size() == 0;
     }
 
     /** How often an append had to preallocate because the maintenance was behind. */
@@ -267,14 +255,14 @@ public final class SegmentWriter {
 
     /** Whether a batch fits into this segment and its indexes. */
     public boolean hasRoom(int sizeInBytes, long lastOffset) {
-        return sizeInBytes <= capacity - segment.size() - gathered
+        return sizeInBytes <= capacity - segment.size()
                 && lastOffset - segment.baseOffset() <= Integer.MAX_VALUE
                 && !index.isFull();
     }
 
     /** Whether a batch must go into another segment. */
     public boolean mustRoll(int sizeInBytes, long lastOffset) {
-        final int size = segment.size() + gathered;
+        final int size = segment.size();
         return lastOffset - segment.baseOffset() > Integer.MAX_VALUE
                 || (size > 0 && (sizeInBytes > capacity - size || index.isFull()));
     }
@@ -286,7 +274,7 @@ public final class SegmentWriter {
 
     /** Like {@link #reserve(int)}. A use that may take from the disk reserve gets only the pages that it needs. */
     public void reserve(int sizeInBytes, DiskReserve.Use use) throws IOException {
-        final int end = segment.size() + gathered + sizeInBytes;
+        final int end = segment.size() + sizeInBytes;
         // Zeros must follow the batch, or recovery could take bytes of a rejected batch for the next one.
         final int needed = end < staleEnd ? end + Math.min(HEADER, staleEnd - end) : end;
         if (needed > allocated) {
@@ -357,10 +345,6 @@ public final class SegmentWriter {
             return 0;
         }
         extend(to);
-        if (settings.isGathering()) {
-            // Persist the block allocation now, so that later fsyncs write only data.
-            file.force();
-        }
         return 1;
     }
 
@@ -378,14 +362,14 @@ public final class SegmentWriter {
 
     /** Allocates blocks by writing zeros. If appends use the mapping, also touches each page to take its fault here. */
     private void extend(int to) throws IOException {
-        final int step = stalls >= LARGE_STEP_STALLS_MIN && !settings.isGathering() ? LARGE_STEP : STEP;
+        final int step = stalls >= LARGE_STEP_STALLS_MIN ? LARGE_STEP : STEP;
         final MutableDirectBuffer pages = newest.file().contents();
         keepReserveFor(to);
         int at = allocated;
         while (at < to) {
             final int end = at + Math.min(step - at % step, to - at);
             file.write(zeros.clear().limit(end - at), at);
-            if (pattern.isStoring() && !settings.isGathering()) {
+            if (pattern.isStoring()) {
                 for (long page = at; page < end; page = roundedUp(page + 1)) {
                     pages.putByte((int) page, (byte) 0);
                 }
@@ -401,12 +385,7 @@ public final class SegmentWriter {
      * segment that was read before. Thread-safe.
      */
     public @Nullable MappedFile acquireIfStoring() {
-        return pattern.isStoring() && !settings.isGathering() ? segment.acquireWritable() : null;
-    }
-
-    /** Whether batches are buffered until {@link #writeGathered}. */
-    public boolean gathers() {
-        return !isCopyOnWrite && settings.isGathering();
+        return pattern.isStoring() ? segment.acquireWritable() : null;
     }
 
     /**
@@ -422,15 +401,13 @@ public final class SegmentWriter {
         try {
             return storeAtEnd(batch, from, length, baseOffset, leaderEpoch, stamp);
         } catch (final Error e) {
-            if (!gathers()) {
-                // Part of the batch may be stored. As after a full disk, zeros replace it. There may be no stack for a
-                // call.
-                if (staleEnd < at + length) {
-                    staleEnd = at + length;
-                }
-                synchronized (this) {
-                    allocated = at;
-                }
+            // Part of the batch may be stored. As after a full disk, zeros replace it. There may be no stack for a
+            // call.
+            if (staleEnd < at + length) {
+                staleEnd = at + length;
+            }
+            synchronized (this) {
+                allocated = at;
             }
             throw e;
         }
@@ -480,7 +457,7 @@ public final class SegmentWriter {
             reserve(length);
             return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
         }
-        final boolean isLarge = length >= LARGE_MIN && !gathers() && !isMapped;
+        final boolean isLarge = length >= LARGE_MIN && !isMapped;
         if (!isLarge || segment.size() < staleEnd) {
             reserve(length);
         }
@@ -489,45 +466,21 @@ public final class SegmentWriter {
             return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
         }
         final int staged = isLarge ? HEADER : length;
-        final ChannelWriter channel = gathers() ? gatherer() : segment.cache().takeChannelWriter();
+        final ChannelWriter channel = segment.cache().takeChannelWriter();
         try {
-            channel.stage(gathered, batch, from, staged);
-            channel.completeHeader(gathered, baseOffset, leaderEpoch, stamp);
-            stagedMaxTimestamp = channel.maxTimestamp(gathered);
-            if (!gathers()) {
-                write(channel, batch, from, length, staged);
-            }
+            channel.stage(batch, from, staged);
+            channel.completeHeader(baseOffset, leaderEpoch, stamp);
+            stagedMaxTimestamp = channel.maxTimestamp();
+            write(channel, batch, from, length, staged);
         } finally {
-            if (!gathers()) {
-                segment.cache().giveBack(channel);
-            }
+            segment.cache().giveBack(channel);
         }
         return true;
-    }
-
-    private ChannelWriter gatherer() {
-        ChannelWriter kept = gatherer;
-        isBorrowed = kept == null;
-        if (kept == null) {
-            kept = segment.cache().takeChannelWriter();
-            gatherer = kept;
-        }
-        return kept;
-    }
-
-    /** Gives back the buffer that the last batch borrowed. Call after {@link #writeGathered}. */
-    public void returnBuffer() {
-        final ChannelWriter kept = gatherer;
-        if (isBorrowed && kept != null) {
-            gatherer = null;
-            segment.cache().giveBack(kept);
-        }
     }
 
     private boolean chooseMapping(int length) {
         return (length < WRITTEN_MIN || settings.storesAllSizes())
                 && canStore
-                && !settings.isGathering()
                 && pattern.countMappable(segment.fsyncs());
     }
 
@@ -606,35 +559,12 @@ public final class SegmentWriter {
         }
     }
 
-    /**
-     * Bytes that were buffered and not written yet.
-     *
-     * @return a size, 0 when batches are stored into the mapping
-     */
-    public int gatheredBytes() {
-        return gathered;
-    }
-
-    public void writeGathered() throws IOException {
-        final ChannelWriter kept = gatherer;
-        if (gathered > 0 && kept != null) {
-            final int at = segment.size();
-            kept.writeStaged(file, gathered, at);
-            segment.publish(at + gathered);
-            gathered = 0;
-        }
-    }
-
-    /** Indexes the stored batch and shows it to readers of this segment, unless it was only buffered. */
+    /** Indexes the stored batch and shows it to readers of this segment. */
     public void publish(long lastOffset, int length) {
         final int at = segment.size();
         final long maxTimestamp = isMapped ? BatchDescriptor.maxTimestamp(buffer, at) : stagedMaxTimestamp;
-        index.add(lastOffset, at + gathered, length, maxTimestamp);
-        if (gathers()) {
-            gathered += length;
-        } else {
-            segment.publish(at + length);
-        }
+        index.add(lastOffset, at, length, maxTimestamp);
+        segment.publish(at + length);
     }
 
     /** Ends appending: no extent is added any more, and the unused tail is truncated. */

@@ -61,17 +61,17 @@ public final class LogSetting {
     public static final Setting<Long> RETENTION_BYTES = add(LOG.define("retentionBytes", UNLIMITED)
             .between(0L, UNLIMITED)
             .describedAs("Size down to which maintenance may delete old segments"));
-    public static final Setting<LogDurability> DURABILITY = add(LOG.define("durability", LogDurability.PAGE_CACHE)
-            .describedAs("How batches are written. `FSYNCED` suits a log that you flush every few batches; you"
-                    + " must still call `flush`"));
+    public static final Setting<LogDurability> DURABILITY = add(LOG.define("durability", LogDurability.FSYNCED)
+            .describedAs("With `FSYNCED`, an append returns when its records are on disk. With `PAGE_CACHE`, it"
+                    + " returns at once, and a power failure loses the records that are not flushed yet"));
     public static final Setting<Long> FLUSH_RECORDS = add(LOG.define("flushRecords", UNLIMITED)
             .between(1L, UNLIMITED)
             .describedAs("Number of records after which maintenance flushes. Without a limit, that is left to"
                     + " `flushBytes` and the operating system"));
-    public static final Setting<Duration> FLUSH_INTERVAL = add(LOG.define("flushInterval", FOREVER)
+    public static final Setting<Duration> FLUSH_INTERVAL = add(LOG.define("flushInterval", Duration.ofMillis(500))
             .between(Duration.ofMillis(1), FOREVER)
-            .describedAs("Time after which maintenance flushes appended data. Without a limit, that is left to"
-                    + " `flushBytes` and the operating system"));
+            .describedAs("Time after which maintenance flushes the records of a `PAGE_CACHE` log. With `FOREVER`,"
+                    + " that is left to `flushBytes` and the operating system"));
     public static final Setting<CleanupPolicy> CLEANUP_POLICY = add(LOG.define("cleanupPolicy", CleanupPolicy.DELETE)
             .describedAs("Whether the log is subject to retention, compacted, both or neither, like a topic's"
                     + " `cleanup.policy`. A compacted log rejects new records without a key"));

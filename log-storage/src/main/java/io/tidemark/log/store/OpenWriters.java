@@ -4,7 +4,6 @@ import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
-import io.tidemark.log.segment.SegmentWriter;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
@@ -22,8 +21,6 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class OpenWriters {
     private static final int AT_ONCE_MAX = 256;
     private static final long IDLE_MS = 5 * 60_000;
-    /** The JVM's default limit on direct memory is the maximum heap. */
-    private static final long BUFFER_BYTES_MAX = Runtime.getRuntime().maxMemory() / 8;
 
     private final int writersMax;
     private final int activeWritersMax;
@@ -48,14 +45,11 @@ public final class OpenWriters {
         }
         int count = 0;
         int active = 0;
-        long bufferBytes = 0;
         for (int i = 0; i < logs.size(); i++) {
             final OpenLog log = logs.get(i);
-            final SegmentWriter writer = log.active().writer();
-            if (writer != null) {
+            if (log.active().writer() != null) {
                 count++;
-                bufferBytes += writer.bufferBytes();
-                if (bufferBytes <= BUFFER_BYTES_MAX && log.retention().isWrittenSince(nowMs - IDLE_MS)) {
+                if (log.retention().isWrittenSince(nowMs - IDLE_MS)) {
                     active++;
                 }
             }

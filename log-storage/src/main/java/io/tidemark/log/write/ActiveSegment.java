@@ -1,7 +1,6 @@
 package io.tidemark.log.write;
 
 import io.tidemark.log.LogConfig;
-import io.tidemark.log.LogDurability;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoDescriptorException;
@@ -44,7 +43,6 @@ public final class ActiveSegment {
     private final FlushPoint flushPoint;
     private final LogSettings settings;
     private final LogFileCheck fileCheck;
-    private final boolean isGathering;
     /** Stores into the active segment; null until the first append. */
     private volatile @Nullable SegmentWriter current;
     /** Whether the owner is to roll the active segment. */
@@ -64,7 +62,6 @@ public final class ActiveSegment {
         settings = owners.settings();
 
         fileCheck = new LogFileCheck(owners, () -> current != null);
-        isGathering = settings.config().durability() == LogDurability.FSYNCED;
     }
 
     public LogFileCheck fileCheck() {
@@ -78,11 +75,6 @@ public final class ActiveSegment {
     /** Whether the log is open and has a writer, so that more appends are likely. */
     public boolean isWriting() {
         return current != null && !status.isClosed();
-    }
-
-    /** Whether appends can be buffered. */
-    boolean isGathering() {
-        return isGathering;
     }
 
     public void requestRoll() {
@@ -142,9 +134,8 @@ public final class ActiveSegment {
      * Returns the writer for a batch. For a use that may take from the disk reserve, the writer has the blocks for it.
      *
      * @param nextBase the base offset of a new segment, if one is needed
-     * @param settle writes buffered batches before a roll
      */
-    SegmentWriter writerFor(int length, long nextBase, long lastOffset, Runnable settle, Use use) throws IOException {
+    SegmentWriter writerFor(int length, long nextBase, long lastOffset, Use use) throws IOException {
         SegmentWriter writer = current;
         if (writer != null && writer.isEmptyAndSmallerThan(length)) {
             // An empty segment cannot roll, so map it again with room for the batch.
@@ -165,17 +156,16 @@ public final class ActiveSegment {
             rollRequested = false;
             if (writer.segment().size() > 0) {
                 try {
-                    return roll(writer, length, nextBase, settle, use);
+                    return roll(writer, length, nextBase, use);
                 } catch (final NoSpaceException e) {
                     // Retention or compaction waits for this roll to free space.
-                    settle.run();
                     rollIdle();
                     throw e;
                 }
             }
         }
         if (writer.mustRoll(length, lastOffset)) {
-            return roll(writer, length, nextBase, settle, use);
+            return roll(writer, length, nextBase, use);
         }
         if (use != Use.APPEND) {
             writer.reserve(length, use);
@@ -210,7 +200,6 @@ public final class ActiveSegment {
                         settings.config().extentBytes(),
                         context.reserve(),
                         this::owedBytes,
-                        isGathering,
                         context.isStandalone()));
     }
 
@@ -270,14 +259,13 @@ public final class ActiveSegment {
      * Rolls to a new segment, allocating it first so that a full disk changes nothing. The old segment is trimmed
      * immediately, so recovery can treat an untrimmed non-final segment as evidence of data loss.
      */
-    private SegmentWriter roll(SegmentWriter old, int length, long baseOffset, Runnable settle, Use use)
-            throws IOException {
+    private SegmentWriter roll(SegmentWriter old, int length, long baseOffset, Use use) throws IOException {
         Headroom.requireStack();
         fileCheck.requireActive();
         final Segment segment = Segment.empty(context.files(), baseOffset);
         syncBeforeRoll();
         try {
-            return rollTo(segment, old, length, settle, use);
+            return rollTo(segment, old, length, use);
         } catch (final InternalError e) {
             // The caller fails the log with its own message.
             throw e;
@@ -287,8 +275,7 @@ public final class ActiveSegment {
         }
     }
 
-    private SegmentWriter rollTo(Segment segment, SegmentWriter old, int length, Runnable settle, Use use)
-            throws IOException {
+    private SegmentWriter rollTo(Segment segment, SegmentWriter old, int length, Use use) throws IOException {
         final FileSystem fileSystem = context.files().fileSystem();
         SegmentWriter writer = null;
         try {
@@ -301,7 +288,6 @@ public final class ActiveSegment {
         }
         boolean isOldStopped = false;
         try {
-            settle.run();
             old.stop();
             old.segment().unpin();
             isOldStopped = true;
@@ -320,7 +306,7 @@ public final class ActiveSegment {
     }
 
     /** Does what was requested, and returns the number of work items. */
-    int doDueWork(Runnable settle) {
+    int doDueWork() {
         final boolean mustRoll = rollRequested;
         final boolean mustPark = parkRequested;
         rollRequested = false;
@@ -328,7 +314,6 @@ public final class ActiveSegment {
         if (!status.isUsable()) {
             return 0;
         }
-        settle.run();
         try {
             return (mustRoll ? rollIdle() : 0) + (mustPark ? park() : 0);
         } catch (final NoSpaceException | NoDescriptorException e) {

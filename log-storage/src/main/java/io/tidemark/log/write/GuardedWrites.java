@@ -23,8 +23,6 @@ public final class GuardedWrites {
     private final Write<DirectBuffer, Void> appendReplicated;
     private final Write<byte[], byte[]> appendRecord;
     private final Write<BatchBuilder, Void> appendBuilt;
-    private final LongSupplier hold;
-    private final LongSupplier release;
     private final LongSupplier dueWork;
 
     /** {@code askOwner} tells the owner thread that it has work. */
@@ -52,15 +50,7 @@ public final class GuardedWrites {
             requireEnd(expectedOffset);
             return records.append(Objects.requireNonNull(batch));
         };
-        hold = () -> {
-            appender.hold();
-            return 0;
-        };
-        release = () -> {
-            appender.release();
-            return 0;
-        };
-        dueWork = appender::doDueWork;
+        dueWork = active::doDueWork;
     }
 
     private void requireEnd(long expectedOffset) {
@@ -92,14 +82,6 @@ public final class GuardedWrites {
         return guard.write(appendReplicated, batches, null, maxEpoch, index, length);
     }
 
-    public void hold() {
-        guard.call(hold);
-    }
-
-    public void release() {
-        guard.call(release);
-    }
-
     public int doDueWork() {
         return (int) guard.call(dueWork);
     }
@@ -122,7 +104,7 @@ public final class GuardedWrites {
         final boolean isDone = guard.tryRun(() -> {
             // The flush lock excludes a concurrent close.
             synchronized (status.flushLock()) {
-                work[0] = appender.doDueWork();
+                work[0] = active.doDueWork();
             }
         });
         if (!isDone) {

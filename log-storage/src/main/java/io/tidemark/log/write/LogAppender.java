@@ -41,11 +41,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Validates and appends batches. All validation precedes the first write. The order is then: write, read back, index,
  * segment size, log end; the last three are release stores paired with readers' acquire loads. Owner thread only,
- * unless stated otherwise. During a hold, the owner stores under {@code holdLock}, so that any thread can flush.
+ * unless stated otherwise.
  */
 public final class LogAppender {
-    private static final int GATHERED_MAX = 1 << 20;
-
     private final LogContext context;
     private final LogStatus status;
     private final LogSegments segments;
@@ -57,14 +55,9 @@ public final class LogAppender {
     private final AppendTimeStamp stamp = new AppendTimeStamp();
     private final ActiveSegment active;
     private final TransactionMarkers transactions;
-    private final Runnable settle = this::settle;
     private AppendRules configured;
     /** The configuration in force, if it neither checks, stamps nor limits records. */
     private @Nullable LogConfig plainConfig;
-    /** Taken after the flush lock. */
-    private final Object holdLock = new Object();
-    /** Written under {@code holdLock}. */
-    private volatile boolean isHeld;
 
     private boolean hasGapMarker;
     private boolean hasRecordedTransactions;
@@ -73,10 +66,6 @@ public final class LogAppender {
     private int rejectedLength;
     /** How much of the disk reserve the batch being stored may use. */
     private Use use = Use.APPEND;
-    /** The log end including buffered batches; {@code NO_OFFSET} if there are none. */
-    private volatile long gatheredEnd = BatchDescriptor.NO_OFFSET;
-
-    private volatile long gatheredBytes;
     /** The length of the batch being appended, if the size limit has counted it. */
     private final AtomicInteger admittedBytes = new AtomicInteger();
 
@@ -97,77 +86,17 @@ public final class LogAppender {
                 settings.config().timestampDifferenceMax());
     }
 
-    /** Returns the next offset, counting buffered batches. Thread-safe. */
-    public long end() {
-        final long gathered = gatheredEnd;
-        return gathered == BatchDescriptor.NO_OFFSET ? segments.view().endOffset() : gathered;
+    private long end() {
+        return segments.view().endOffset();
     }
 
-    /** Returns the bytes that are being appended or are buffered. May count a batch twice. Thread-safe. */
+    /** Returns the bytes that are being appended, which the log's size may count too. Thread-safe. */
     public long pendingBytes() {
-        return admittedBytes.get() + gatheredBytes;
+        return admittedBytes.get();
     }
 
     public long lastAppendTimeMs() {
         return appendTimeMs;
-    }
-
-    /** Buffers appends until {@link #release}, if the durability mode supports it. */
-    public void hold() {
-        synchronized (holdLock) {
-            isHeld = active.isGathering();
-        }
-    }
-
-    public void release() {
-        synchronized (holdLock) {
-            isHeld = false;
-            writeGathered();
-        }
-    }
-
-    /** Writes the batches of a hold, which continues. Thread-safe. */
-    public void writeHeld() {
-        if (gatheredEnd != BatchDescriptor.NO_OFFSET) {
-            synchronized (holdLock) {
-                if (isHeld) {
-                    writeGathered();
-                }
-            }
-        }
-    }
-
-    /** Ends a hold without writing, so that no other thread writes to files that are about to be closed. */
-    public void abandon() {
-        synchronized (holdLock) {
-            isHeld = false;
-        }
-    }
-
-    /** Writes any buffered batches. Call before any other change to the log end. */
-    public void settle() {
-        synchronized (holdLock) {
-            writeGathered();
-        }
-    }
-
-    private void writeGathered() {
-        final SegmentWriter writer = active.writer();
-        if (gatheredEnd == BatchDescriptor.NO_OFFSET || writer == null) {
-            return;
-        }
-        if (status.isFailed()) {
-            status.requireWritable();
-        }
-        try {
-            writer.writeGathered();
-        } catch (final IOException e) {
-            // The write may be partial, so even a full disk fails the log. Recovery truncates it.
-            throw status.fail("batches cannot be written", e);
-        }
-        segments.publishEnd(gatheredEnd);
-        gatheredBytes = 0;
-        gatheredEnd = BatchDescriptor.NO_OFFSET;
     }
 
     public long append(DirectBuffer batch, int index, int length, int leaderEpoch) {
@@ -218,8 +147,8 @@ public final class LogAppender {
         status.requireWritable();
         segments.remote().gate().require(offset);
         final SegmentWriter writer = active.writer();
-        if (writer == null || isHeld || active.hasRequests() || !writer.isPreparedFor(length, offset)) {
-            store(batch.buffer(), 0, length, offset, leaderEpoch, false);
+        if (writer == null || active.hasRequests() || !writer.isPreparedFor(length, offset)) {
+            storeBatch(batch.buffer(), 0, length, offset, leaderEpoch, false);
             return offset;
         }
         // Unlike storeBatch, this reads no field back from the batch, and holds no rare branch to recompile for.
@@ -283,7 +212,7 @@ public final class LogAppender {
             startEpoch(leaderEpoch);
             final boolean isStamped = rules.timestampType() == TimestampType.APPEND_TIME
                     || isFarFromClock(batch, index, rules.timestampDifferenceMax());
-            store(batch, index, length, baseOffset, leaderEpoch, isStamped);
+            storeBatch(batch, index, length, baseOffset, leaderEpoch, isStamped);
         } catch (final RuntimeException e) {
             sizeLimit.recountLater();
             throw e;
@@ -299,7 +228,6 @@ public final class LogAppender {
     /** Lets compaction continue if it has stopped at the transaction that this batch ends. */
     private void announceMarker(DirectBuffer batch, int index) {
         if (isControl(batch, index)) {
-            settle();
             transactions.onMarkerAppended();
         }
     }
@@ -376,7 +304,7 @@ public final class LogAppender {
             if (epoch > latest) {
                 segments.startEpoch(epoch, baseOffset);
             }
-            store(batches, at, size, baseOffset, epoch, false);
+            storeBatch(batches, at, size, baseOffset, epoch, false);
             announceMarker(batches, at);
             at += size;
             left -= size;
@@ -434,16 +362,6 @@ public final class LogAppender {
         }
     }
 
-    private void store(DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
-        if (!isHeld) {
-            storeBatch(batch, index, length, baseOffset, leaderEpoch, isStamped);
-            return;
-        }
-        synchronized (holdLock) {
-            storeBatch(batch, index, length, baseOffset, leaderEpoch, isStamped);
-        }
-    }
-
     private void storeBatch(
             DirectBuffer batch, int index, int length, long baseOffset, int leaderEpoch, boolean isStamped) {
         final long lastOffset =
@@ -462,18 +380,7 @@ public final class LogAppender {
             }
             isPublishing = true;
             writer.publish(lastOffset, length);
-            if (!writer.gathers()) {
-                segments.publishEnd(lastOffset + 1);
-                return;
-            }
-            gatheredEnd = lastOffset + 1;
-            gatheredBytes = writer.gatheredBytes();
-            if (!isHeld) {
-                writeGathered();
-                writer.returnBuffer();
-            } else if (writer.gatheredBytes() >= GATHERED_MAX) {
-                writeGathered();
-            }
+            segments.publishEnd(lastOffset + 1);
         } catch (final NoSpaceException e) {
             use = useAfter(e, batch, index, length);
             try {
@@ -534,9 +441,7 @@ public final class LogAppender {
             return false;
         }
         try {
-            synchronized (holdLock) {
-                active.writerFor(rejectedLength, end(), end(), settle, allowed).reserve(rejectedLength, allowed);
-            }
+            active.writerFor(rejectedLength, end(), end(), allowed).reserve(rejectedLength, allowed);
             rejectedLength = 0;
             return true;
         } catch (final NoSpaceException | NoDescriptorException e) {
@@ -558,12 +463,7 @@ public final class LogAppender {
         }
         final long end = end();
         // A replicated batch may follow a gap, which recovery would mistake for a lost file if it lay between segments.
-        return active.writerFor(
-                length, lastOffset - end > Integer.MAX_VALUE ? baseOffset : end, lastOffset, settle, use);
-    }
-
-    int doDueWork() {
-        return active.doDueWork(settle);
+        return active.writerFor(length, lastOffset - end > Integer.MAX_VALUE ? baseOffset : end, lastOffset, use);
     }
 
     /** Throws unless the next record would get this offset. */

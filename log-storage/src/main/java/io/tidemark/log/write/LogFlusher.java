@@ -36,7 +36,6 @@ public final class LogFlusher {
     private final LogSegments segments;
     private final FlushPoint flushPoint;
     private final LogSettings settings;
-    private final LogAppender appender;
     private final ActiveSegment active;
     private final GroupCommit group;
     private final EpochHistory history;
@@ -53,13 +52,12 @@ public final class LogFlusher {
     private long epochsDueMs = UNKNOWN;
 
     /** {@code areEpochsStored} tells whether the epoch checkpoint was up to date when the log was opened. */
-    public LogFlusher(LogOwners owners, LogAppender appender, ActiveSegment active, boolean areEpochsStored) {
+    public LogFlusher(LogOwners owners, ActiveSegment active, boolean areEpochsStored) {
         context = owners.context();
         status = owners.status();
         segments = owners.segments();
         flushPoint = owners.flushPoint();
         settings = owners.settings();
-        this.appender = appender;
 
         this.active = active;
         group = new GroupCommit(owners);
@@ -69,7 +67,6 @@ public final class LogFlusher {
 
     /** Flushes up to an exclusive offset. Concurrent callers share one fsync. */
     public void flush(long upToOffset) {
-        writeHeldBelow(upToOffset);
         final long end = segments.view().endOffset();
         if (upToOffset > end) {
             throw new IllegalArgumentException("offset to flush is above the log's end: log=" + context.partition()
@@ -78,28 +75,51 @@ public final class LogFlusher {
         flushInGroup(upToOffset);
     }
 
-    /** Writes the held batches if an exclusive offset is above the visible end. */
-    public void writeHeldBelow(long offset) {
-        if (offset > segments.view().endOffset()) {
-            appender.writeHeld();
-        }
-    }
-
     /** Flushes the records appended before the call, except those that a concurrent truncation removes. */
     public void flush() {
-        appender.writeHeld();
         flushInGroup(segments.view().endOffset());
+    }
+
+    /**
+     * Waits until a batch that the caller has just appended is durable. Unlike a flush, this succeeds if a concurrent
+     * close has flushed the batch. It also does if a truncation has removed it, as one just after the append could.
+     * The caller has checked its stack, and does not hold the writer's lock.
+     *
+     * @throws StorageException if the batch may not be durable. It is never a {@link DiskFullException}, after which
+     *     the caller would append the batch a second time.
+     */
+    public void flushAppended(long offset) {
+        try {
+            if (Thread.holdsLock(status.flushLock())) {
+                // The application's logger appends a warning of this log. A leader would wait for this thread.
+                flushAsLeader(offset + 1);
+            } else if (offset >= flushPoint.flushedOffset() && group.join(offset + 1)) {
+                lead(offset + 1);
+            }
+            if (!status.isClosed()) {
+                active.fileCheck().checkAtFlush();
+            }
+        } catch (final DiskFullException e) {
+            throw new StorageException(
+                    "record was appended but not flushed, out of file descriptors: log=" + context.partition()
+                            + ", offset=" + offset + "; close some files or raise the limit (ulimit -n), then call"
+                            + " flush() instead of appending it again",
+                    e);
+        } catch (final IllegalStateException e) {
+            if (offset >= flushPoint.flushedOffset()) {
+                throw new StorageException(
+                        "log was closed without flushing the record: log=" + context.partition() + ", offset=" + offset
+                                + "; open the log again to see whether it has the record",
+                        e);
+            }
+        }
     }
 
     private void flushInGroup(long upToOffset) {
         if (upToOffset <= flushPoint.flushedOffset() || !joinGroup(upToOffset)) {
             status.requireWritable();
         } else {
-            try {
-                flushAsLeader(upToOffset);
-            } finally {
-                group.finish();
-            }
+            lead(upToOffset);
         }
         active.fileCheck().checkAtFlush();
     }
@@ -108,6 +128,14 @@ public final class LogFlusher {
     private boolean joinGroup(long upToOffset) {
         Headroom.requireStack();
         return group.join(upToOffset);
+    }
+
+    private void lead(long upToOffset) {
+        try {
+            flushAsLeader(upToOffset);
+        } finally {
+            group.finish();
+        }
     }
 
     private void flushAsLeader(long upToOffset) {
@@ -226,7 +254,7 @@ public final class LogFlusher {
     }
 
     private synchronized boolean isDue(long nowMs) {
-        final long unforced = appender.end() - flushPoint.flushedOffset();
+        final long unforced = segments.view().endOffset() - flushPoint.flushedOffset();
         if (unforced <= 0) {
             unforcedSinceMs = UNKNOWN;
             return false;
@@ -239,7 +267,6 @@ public final class LogFlusher {
     }
 
     private int forceAll() throws IOException {
-        appender.writeHeld();
         synchronized (status.flushLock()) {
             return !status.isUsable() ? 0 : forceOrFail();
         }

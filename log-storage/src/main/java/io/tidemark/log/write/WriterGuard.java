@@ -46,7 +46,6 @@ public final class WriterGuard {
 
     private final TopicPartition partition;
     private final boolean isShared;
-    private final Runnable onOwnerEnded;
     /** Held to change the owner, or to work on a log without one. */
     private final WriterLock lock = new WriterLock();
 
@@ -61,9 +60,7 @@ public final class WriterGuard {
     /** Written by the owner or under the lock. */
     private int stackChecksLeft;
 
-    /** {@code onOwnerEnded} completes what an owner left unfinished when its thread ended. */
-    public WriterGuard(TopicPartition partition, boolean isShared, Runnable onOwnerEnded) {
-        this.onOwnerEnded = onOwnerEnded;
+    public WriterGuard(TopicPartition partition, boolean isShared) {
         this.partition = partition;
         this.isShared = isShared;
     }
@@ -184,9 +181,6 @@ public final class WriterGuard {
         if (other != null && !other.isAlive()) {
             owner = null;
             inside = 0;
-            if (!isClosing) {
-                onOwnerEnded.run();
-            }
         }
     }
 

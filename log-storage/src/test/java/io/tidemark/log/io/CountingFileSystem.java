@@ -16,7 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class CountingFileSystem {
     /** These never reach the operating system. */
-    private static final Set<String> NOT_COUNTED = Set.of("isWindows", "equals", "hashCode", "toString");
+    private static final Set<String> NOT_COUNTED =
+            Set.of("isWindows", "flushesMappings", "equals", "hashCode", "toString");
 
     private final Map<String, Long> calls = new ConcurrentHashMap<>();
     private final AtomicLong bytes = new AtomicLong();

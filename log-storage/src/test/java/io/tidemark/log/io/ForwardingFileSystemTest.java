@@ -39,6 +39,7 @@ class ForwardingFileSystemTest {
             "newId",
             "isCopyOnWrite",
             "canMap",
+            "flushesMappings",
             "isWindows",
             "spareMappedFiles");
 

@@ -22,6 +22,7 @@ import io.tidemark.coordinator.service.GroupService;
 import io.tidemark.fetch.FetchConfig;
 import io.tidemark.fetch.ReplicationThrottle;
 import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogDurability;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.StorageException;
@@ -295,6 +296,8 @@ public final class BrokerAgents {
 
     public static LogConfig logConfig(BrokerConfig config) {
         return LogConfig.builder()
+                // The lanes decide when a replica is fsynced.
+                .durability(LogDurability.PAGE_CACHE)
                 .segmentBytes(config.segmentBytes())
                 .indexIntervalBytes(config.indexIntervalBytes())
                 .batchBytesMax(config.batchBytesMax())

@@ -1,5 +1,6 @@
 package io.tidemark.backup.internal.store;
 
+import io.tidemark.log.LogDurability;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.CorruptLogException;
@@ -148,6 +149,9 @@ public final class Journal implements AutoCloseable {
     private static LogConfig configOf(JournalStore objects, Duration grace) {
         return LogConfig.builder()
                 .remote(objects)
+                // Only uploaded records count, and an upload flushes them.
+                .durability(LogDurability.PAGE_CACHE)
+                .flushInterval(LogConfig.FOREVER)
                 .cleanupPolicy(CleanupPolicy.NONE)
                 .segmentBytes(SEGMENT_BYTES)
                 .batchBytesMax(BATCH_BYTES_MAX)
