@@ -40,6 +40,12 @@ public final class VirtualThreads {
 
     /** Runs the static methods {@code should...(Path)} of a class in a new JVM, each with an empty directory. */
     public static void runScenarios(Class<?> scenarios, Path directory) throws IOException, InterruptedException {
+        runScenarios(scenarios, directory, 0);
+    }
+
+    /** Like {@link #runScenarios(Class, Path)}. The JDK may add spare carriers during calls that it knows to block. */
+    public static void runScenarios(Class<?> scenarios, Path directory, int spareCarriers)
+            throws IOException, InterruptedException {
         String own = Runtime.version().feature() >= 21 ? System.getProperty("java.home") : "JDK-21-or-newer";
         String home = System.getProperty("tidemark.virtual.jdk", System.getProperty("tidemark.host.jdk", own));
         Path java = OptionalProgram.require(
@@ -48,7 +54,7 @@ public final class VirtualThreads {
         Process process = new ProcessBuilder(
                         java.toString(),
                         "-Djdk.virtualThreadScheduler.parallelism=1",
-                        "-Djdk.virtualThreadScheduler.maxPoolSize=1",
+                        "-Djdk.virtualThreadScheduler.maxPoolSize=" + (1 + spareCarriers),
                         "-Dtest.deadline.seconds=" + DEADLINE.toSeconds(),
                         "-Dtidemark.virtual.rounds=" + (Boolean.getBoolean("tidemark.long") ? 10 * ROUNDS : ROUNDS),
                         "-XX:TieredStopAtLevel=1",

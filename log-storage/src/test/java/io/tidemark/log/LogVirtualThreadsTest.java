@@ -15,15 +15,19 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.io.DirectoryObjectStore;
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.thread.Mutex;
 import io.tidemark.testing.TestDeadline;
 import io.tidemark.testing.VirtualThreads;
 import io.tidemark.testing.VirtualThreads.Call;
+import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,6 +63,45 @@ class LogVirtualThreadsTest {
         VirtualThreads.runScenarios(Scenarios.class, directory);
     }
 
+    @Test
+    void runFsyncScenarios(@TempDir Path directory) throws Exception {
+        VirtualThreads.runScenarios(FsyncScenarios.class, directory, 4);
+    }
+
+    static final class FsyncScenarios {
+        /** More than a file takes to keep its second descriptor. */
+        private static final int FIRST_FSYNCS = 10;
+
+        static void shouldRunOtherThreadsDuringTheFsyncsOfAFile(Path directory) throws IOException {
+            try (FileHandle file = new SystemFileSystem().open(directory.resolve("file"), OpenMode.CREATE)) {
+                final Call writeAndForce = () -> {
+                    file.write(ByteBuffer.wrap(VALUE), 0);
+                    file.force();
+                };
+                for (int i = 0; i < FIRST_FSYNCS; i++) {
+                    run(writeAndForce);
+                }
+                repeatUntilAnotherThreadRuns(writeAndForce);
+                repeatAndCancel(writeAndForce);
+                repeatUntilAnotherThreadRuns(writeAndForce);
+            }
+        }
+
+        static void shouldRunOtherThreadsDuringTheFsyncsOfADirectory(Path directory) {
+            repeatUntilAnotherThreadRuns(() -> new SystemFileSystem().syncDirectory(directory));
+        }
+
+        /** Never ends if the call keeps the only carrier. */
+        private static void repeatUntilAnotherThreadRuns(Call call) {
+            run(() -> {
+                final Future<?> other = VirtualThreads.executor().submit(() -> true);
+                while (!other.isDone()) {
+                    call.run();
+                }
+            });
+        }
+    }
+
     /** Parks the appends of a log while they are its writer, as the wait for a new mapping does. */
     private static final class ParkingClock implements EpochClock {
         final CompletableFuture<Boolean> parked = new CompletableFuture<>();
@@ -78,7 +121,16 @@ class LogVirtualThreadsTest {
 
     static final class Scenarios {
         static void shouldKeepEveryAcknowledgedRecordWhenCallsAreCancelled(Path directory) {
-            final LogConfig config = LogConfig.builder().segmentBytes(2 << 20).build();
+            for (final LogDurability durability : LogDurability.values()) {
+                cancelCalls(directory.resolve(durability.name()), durability);
+            }
+        }
+
+        private static void cancelCalls(Path directory, LogDurability durability) {
+            final LogConfig config = LogConfig.builder()
+                    .durability(durability)
+                    .segmentBytes(2 << 20)
+                    .build();
             final Log log = get(() -> Log.openShared(directory, config));
             final AtomicLong numbers = new AtomicLong();
             final Map<Long, byte[]> acknowledged = new ConcurrentHashMap<>();
@@ -221,7 +273,7 @@ class LogVirtualThreadsTest {
         }
 
         static void shouldParkAppendsThatWaitForSpace(Path directory) {
-            final LogConfig config = LogConfig.builder()
+            final LogConfig config = Unflushed.builder()
                     .segmentBytes(1 << 20)
                     .cleanupPolicy(CleanupPolicy.NONE)
                     .build();
@@ -247,7 +299,7 @@ class LogVirtualThreadsTest {
         static void shouldParkCallsThatWaitForTheArchive(Path directory) {
             final AtomicReference<CompletableFuture<Boolean>> reply =
                     new AtomicReference<>(CompletableFuture.completedFuture(true));
-            final LogConfig config = LogConfig.builder()
+            final LogConfig config = Unflushed.builder()
                     .remote(delayed(new DirectoryObjectStore(directory.resolve("a")), reply))
                     .remoteTimeout(BEYOND_DEADLINE)
                     .segmentBytes(1 << 20)

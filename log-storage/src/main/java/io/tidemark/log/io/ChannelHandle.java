@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * operation repeated. That is not enough for an fsync: the interrupt hides its result, and a descriptor opened later
  * would not report the same error again (D-05). An fsync is therefore repeated on a second, uninterruptible descriptor
  * that was opened before it began; Linux reports a write error to every descriptor that was open at the time.
+ *
+ * <p>Once the second descriptor stays open, platform threads use only that one. On Linux, a virtual thread still tries
+ * the channel first: the JDK then adds a spare carrier, which costs less than a helper thread and works in a monitor.
  */
 final class ChannelHandle implements FileHandle {
     /** After this many fsyncs the second descriptor stays open. Files that are rarely flushed keep only one. */
@@ -39,6 +42,9 @@ final class ChannelHandle implements FileHandle {
     private volatile FileChannel channel;
     private volatile boolean closed;
     private volatile @Nullable AsynchronousFileChannel fsyncChannel;
+    /** The last channel known to have missed no write error, as one that was reopened since the last fsync may have. */
+    private volatile FileChannel reporting;
+
     private int fsyncs;
     /** Whether an fsync may have failed unnoticed: without memory, the JVM throws an Error for its IOException. */
     private volatile boolean isInDoubt;
@@ -47,6 +53,7 @@ final class ChannelHandle implements FileHandle {
         this.path = path;
         this.mode = mode;
         this.channel = channel;
+        this.reporting = channel;
         try {
             this.fileKey = keyOf(path);
         } catch (final IOException e) {
@@ -161,7 +168,7 @@ final class ChannelHandle implements FileHandle {
         final AsynchronousFileChannel kept = fsyncChannel;
         if (kept != null) {
             try {
-                kept.force(false);
+                forceWith(kept);
             } catch (final Error e) {
                 isInDoubt = true;
                 throw e;
@@ -184,12 +191,35 @@ final class ChannelHandle implements FileHandle {
             if (second == null) {
                 throw new IOException("fsync interrupted; recent writes may not be durable: file=" + path, e);
             }
-            second.force(false);
+            UninterruptibleFsync.force(second, false);
         } finally {
             restore(isInterrupted);
             if (second != null) {
                 keepOrClose(second);
             }
+        }
+    }
+
+    @SuppressWarnings("ReferenceEquality") // compares identity, not content
+    private void forceWith(AsynchronousFileChannel kept) throws IOException {
+        final FileChannel current = channel;
+        if (IS_LINUX && UninterruptibleFsync.isCallerVirtual() && current == reporting && tryForce(current)) {
+            return;
+        }
+        UninterruptibleFsync.force(kept, false);
+        reporting = current;
+    }
+
+    /** Returns false if an interrupt has closed the channel, which hides the result. The next write reopens it. */
+    private static boolean tryForce(FileChannel current) throws IOException {
+        final boolean isInterrupted = Thread.interrupted();
+        try {
+            current.force(false);
+            return true;
+        } catch (final ClosedChannelException e) {
+            return false;
+        } finally {
+            restore(isInterrupted);
         }
     }
 

@@ -182,7 +182,7 @@ public final class SystemFileSystem implements FileSystem {
         // Unlike a FileChannel, this channel ignores interrupts.
         try (AsynchronousFileChannel channel =
                 OsErrors.open(directory, () -> AsynchronousFileChannel.open(directory, READ))) {
-            channel.force(true);
+            UninterruptibleFsync.force(channel, true);
         }
     }
 

@@ -103,7 +103,7 @@ final class WindowsHandle implements FileHandle {
             // FlushFileBuffers would be denied, and the JDK ignores that error.
             throw new IOException("Windows cannot fsync a file that is open for reading only: file=" + path);
         }
-        steady.force(true);
+        UninterruptibleFsync.force(steady, true);
     }
 
     @Override
