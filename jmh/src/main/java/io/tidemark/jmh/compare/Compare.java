@@ -54,10 +54,7 @@ public final class Compare {
     }
 
     static int run(Path root, String... arguments) throws IOException, InterruptedException {
-        OptionParser parser = new OptionParser();
-        List.of("quick", "list", "page", "help").forEach(parser::accepts);
-        parser.accepts("brief").availableUnless("quick");
-        parser.accepts("short").availableUnless("quick", "brief");
+        OptionParser parser = parserWithFlags();
         var prefixes = parser.accepts("rows").withRequiredArg().withValuesSeparatedBy(',');
         var json = parser.accepts("json")
                 .withRequiredArg()
@@ -123,6 +120,14 @@ public final class Compare {
             return report.rows().stream().anyMatch(Result::failed) ? 1 : 0;
         }
         return 0;
+    }
+
+    private static OptionParser parserWithFlags() {
+        OptionParser parser = new OptionParser();
+        List.of("quick", "list", "page", "help").forEach(parser::accepts);
+        parser.accepts("brief").availableUnless("quick");
+        parser.accepts("short").availableUnless("quick", "brief");
+        return parser;
     }
 
     private static Effort effort(OptionSet options) {

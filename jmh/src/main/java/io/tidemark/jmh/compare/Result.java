@@ -60,7 +60,7 @@ record Result(Row.Heading heading, List<Series> series) {
         return hasRatio() && !failed();
     }
 
-    /** Returns whether the warm-up flatters Tidemark. Shares of 4 % and 6 % do not, although only one counts as warm. */
+    /** Returns whether the warm-up flatters Tidemark. Shares of 4 % and 6 % do not, although only one is warm. */
     boolean hasColdPeer() {
         return hasSpeedup()
                 && !series.get(0).wasCold()
