@@ -19,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  * start no thread. The others start when their agents are woken, and end when they have been idle. Thread-safe.
  */
 final class SyncThreads {
-    static final long IDLE_NS = TimeUnit.SECONDS.toNanos(10);
-
+    private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long RING_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long DESCRIPTOR_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
 

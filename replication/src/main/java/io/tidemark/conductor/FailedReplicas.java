@@ -3,6 +3,7 @@ package io.tidemark.conductor;
 import io.tidemark.conductor.RoleDriver.Fault;
 import io.tidemark.conductor.cluster.ClusterView;
 import io.tidemark.conductor.cluster.StoredPartition;
+import io.tidemark.controller.LeaderSelector;
 import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -15,7 +16,8 @@ import java.util.function.Consumer;
 
 /**
  * Recovers replicas whose logs failed or could not be opened, without a process restart and without touching other
- * partitions. First the cluster must stop relying on the log; see {@link LogFaults}. The log is then reopened with
+ * partitions. First the cluster must stop relying on records that the log may lack; see {@link LogFaults}. A
+ * leader also hands its partition to another member. The log is then reopened with
  * exponential backoff, and catches up from the leader.
  *
  * <p>Reopening does not repair corruption. Once the replica is marked and another broker leads, a corrupt log is
@@ -47,6 +49,9 @@ final class FailedReplicas {
     private static final class Recovery {
         private boolean isBroken;
         private boolean isWriting;
+        /** Allows one handover for each attempt to reopen, so that two broken replicas do not keep electing each other. */
+        private boolean hasHandedOver;
+
         private long writeNs;
         private long sinceNs;
         private long dueNs;
@@ -85,7 +90,7 @@ final class FailedReplicas {
             if (recovery.isWriting) {
                 continue;
             }
-            if (nextState(partition).isPresent()) {
+            if (nextState(partition, recovery).isPresent()) {
                 if (recovery.writeNs - nowNs <= 0 && mayBeginEpoch(partition.state())) {
                     beginEpoch(partition, recovery, nowNs);
                     count++;
@@ -99,13 +104,28 @@ final class FailedReplicas {
     }
 
     /** Returns the state that must be stored before the log may be reopened; empty if there is none (R7e). */
-    private Optional<PartitionState> nextState(StoredPartition partition) {
+    private Optional<PartitionState> nextState(StoredPartition partition, Recovery recovery) {
         PartitionState state = partition.state();
         Fault fault = roles.faultOf(partition.id());
-        if (fault != null && faults.mustMark(fault, partition, view.registrations())) {
+        if (fault != null && faults.mustMark(fault, partition)) {
             return Optional.of(state.withLostReplica(roles.brokerId()));
         }
-        return roles.needsEpoch(partition.id()) ? Optional.of(state.withNextEpoch()) : Optional.empty();
+        Optional<PartitionState> handedOver = recovery.hasHandedOver ? Optional.empty() : handOver(state);
+        return handedOver.or(
+                () -> roles.needsEpoch(partition.id()) ? Optional.of(state.withNextEpoch()) : Optional.empty());
+    }
+
+    /**
+     * The successor's log may have failed too, as on shared storage (R7f). With marks, the third of three such replicas would
+     * remain the only member, and if its disk never recovered, the two complete logs would need an unclean election.
+     */
+    private Optional<PartitionState> handOver(PartitionState state) {
+        if (!state.leader().equals(roles.self())) {
+            return Optional.empty();
+        }
+        Map<Integer, BrokerRegistration> others = new HashMap<>(view.registrations());
+        others.remove(roles.brokerId());
+        return LeaderSelector.afterLogFailure(state, others);
     }
 
     /**
@@ -131,20 +151,25 @@ final class FailedReplicas {
                     Optional<StoredPartition> current =
                             found.filter(read -> !known.state().isNewerThan(read.state()));
                     current.ifPresent(onWritten);
-                    Optional<PartitionState> next =
-                            current.filter(read -> mayBeginEpoch(read.state())).flatMap(this::nextState);
+                    Optional<PartitionState> next = current.filter(read -> mayBeginEpoch(read.state()))
+                            .flatMap(read -> nextState(read, recovery));
                     if (next.isEmpty()) {
                         recovery.isWriting = false;
                         return;
                     }
-                    store.write(current.orElseThrow(), next.get(), written -> written(written, recovery), retry);
+                    store.write(
+                            current.orElseThrow(),
+                            next.get(),
+                            written -> written(current.orElseThrow().state(), written, recovery),
+                            retry);
                 },
                 retry);
     }
 
-    private void written(Optional<StoredPartition> written, Recovery recovery) {
+    private void written(PartitionState before, Optional<StoredPartition> written, Recovery recovery) {
         recovery.isWriting = false;
         written.ifPresent(partition -> {
+            recovery.hasHandedOver |= !partition.state().leader().equals(before.leader());
             roles.epochBegun(partition.id(), partition.state());
             onWritten.accept(partition);
         });
@@ -164,6 +189,7 @@ final class FailedReplicas {
             recovery.pauseNs = PAUSE_MIN_NS;
         }
         recovery.isBroken = true;
+        recovery.hasHandedOver = false;
         recovery.sinceNs = nowNs;
         recovery.writeNs = nowNs;
         recovery.dueNs = nowNs + recovery.pauseNs;

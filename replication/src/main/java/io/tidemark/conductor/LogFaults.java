@@ -6,8 +6,8 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.MetadataFormatException;
 import io.tidemark.metadata.MetadataJson;
 import io.tidemark.metadata.MetadataKeys;
-import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.metadata.image.TopicState;
+import io.tidemark.partition.Durability;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the fault of one log in its partition state, by marking this broker's entry as {@link Replica#LOST} (R7e). The
@@ -39,24 +38,27 @@ final class LogFaults implements MaintenanceAgent.FaultReporter {
      * of a wrong file permission. With a mark, the partition would stay offline after the fix, until an operator forced
      * an unclean election although nothing is lost.
      */
-    boolean mustMark(Fault fault, StoredPartition partition, Map<Integer, BrokerRegistration> brokers) {
+    boolean mustMark(Fault fault, StoredPartition partition) {
         PartitionState state = partition.state();
-        Stream<Replica> others = Stream.concat(state.isr().stream(), state.elr().stream())
-                .filter(member -> member.broker() != brokerId && !member.isLost());
+        boolean hasOtherMember = Stream.concat(state.isr().stream(), state.elr().stream())
+                .anyMatch(member -> member.broker() != brokerId && !member.isLost());
         return switch (fault) {
             case LOST -> true;
             case REJECTED ->
-                others.findAny().isPresent()
+                hasOtherMember
                         || (partition.topic().config().isUncleanElectionAllowed()
                                 && state.assignment().size() > 1);
-            case UNAVAILABLE ->
-                state.leader().broker() == brokerId
-                        && others.anyMatch(member -> isIntact(member, brokers.get(member.broker())));
+            case UNFLUSHED -> state.repair().isHeld() || (reliesOnUnflushed(state) && hasOtherMember);
+            case UNAVAILABLE -> false;
         };
     }
 
-    private static boolean isIntact(Replica member, @Nullable BrokerRegistration broker) {
-        return broker != null && broker.isRunning() && member.incarnation() >= broker.intactSince();
+    /**
+     * Returns whether a replica's unflushed records may count. A member of an FSYNCED partition has acknowledged only
+     * what it had flushed (R7f), but the repair that holds a partition has compared whole logs.
+     */
+    static boolean reliesOnUnflushed(PartitionState state) {
+        return state.durability() != Durability.FSYNCED || state.repair().isHeld();
     }
 
     /** Runs before the broker registers, because the controller could otherwise elect one of these logs. */
@@ -110,7 +112,10 @@ final class LogFaults implements MaintenanceAgent.FaultReporter {
             long entry = partition.state().entryOf(brokerId);
             boolean isReliedOn =
                     entry > Replica.LOST || partition.state().repair().isHeld();
-            return isReliedOn && entry < nextIncarnation && mustMark(fault, partition, Map.of());
+            // Only the process in which a write has failed knows where the log ended, and can find it complete.
+            boolean mayLack =
+                    fault == Fault.UNFLUSHED ? reliesOnUnflushed(partition.state()) : mustMark(fault, partition);
+            return isReliedOn && entry < nextIncarnation && mayLack;
         }
 
         private void mark(TopicPartition log, Fault fault, StoredPartition partition) {
@@ -128,7 +133,7 @@ final class LogFaults implements MaintenanceAgent.FaultReporter {
         }
 
         private void done(TopicPartition log, Fault fault) {
-            if (fault == Fault.LOST) {
+            if (fault != Fault.REJECTED) {
                 reported.add(log);
             }
             countDown();

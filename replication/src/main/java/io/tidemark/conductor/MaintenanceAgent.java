@@ -367,6 +367,11 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
     }
 
     @Override
+    public void forgetUnflushed(TopicPartition topicPartition) {
+        commands.execute(() -> store.replicas().life().forgetUnflushed(topicPartition));
+    }
+
+    @Override
     public void save(TopicPartition topicPartition, ReplicaMetadata metadata) {
         commands.execute(() -> replicaMetadata.add(topicPartition, metadata));
     }
@@ -525,12 +530,15 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
                 .thenCompose(begun -> begun);
     }
 
-    /** Repeats until no further log has failed during the report. Each log is reported once. */
+    /** Repeats until no further log has failed during the report. Each fault is reported once. */
     private CompletionStage<Kept> reportAndBegin(long next, boolean missedCheckpoints, Set<TopicPartition> tried) {
         BrokerLife life = store.replicas().life();
         Map<TopicPartition, RoleDriver.Fault> faults = new LinkedHashMap<>();
         life.corruptLogs().forEach(log -> faults.put(log, RoleDriver.Fault.REJECTED));
-        life.lostLogs().forEach(log -> faults.put(log, RoleDriver.Fault.LOST));
+        for (TopicPartition log : life.lostLogs()) {
+            boolean isUnflushed = life.lacksOnlyUnflushed(log) && !faults.containsKey(log);
+            faults.put(log, isUnflushed ? RoleDriver.Fault.UNFLUSHED : RoleDriver.Fault.LOST);
+        }
         faults.keySet().removeAll(tried);
         if (faults.isEmpty()) {
             long intactSince = life.beginIncarnation(next, missedCheckpoints);
@@ -548,7 +556,15 @@ public final class MaintenanceAgent implements Agent, BrokerDirectory, RoleDrive
                         throw new IllegalStateException(
                                 "a later attempt has begun an incarnation: incarnation=" + incarnation);
                     }
-                    reported.forEach(life::forgetLoss);
+                    for (TopicPartition log : reported) {
+                        if (faults.get(log) == RoleDriver.Fault.LOST) {
+                            life.forgetLoss(log);
+                        } else {
+                            // If the log has lost flushed records meanwhile, it is reported again.
+                            life.forgetUnflushed(log);
+                            tried.remove(log);
+                        }
+                    }
                     return reportAndBegin(next, missedCheckpoints, tried);
                 }))
                 .thenCompose(begun -> begun);

@@ -5,6 +5,7 @@ import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.fetch.LogEpochs;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.replica.ReplicaRetention;
 import io.tidemark.metadata.ReplicaMetadata;
 import io.tidemark.metadata.image.LogEnd;
 import io.tidemark.metadata.image.TopicState;
@@ -54,6 +55,9 @@ final class RoleDriver {
         /** Undoes {@link #recordLoss}, because the cluster no longer relies on the log. */
         void forgetLoss(TopicPartition topicPartition);
 
+        /** Notes that the cluster relies only on the flushed records of a log whose write or fsync has failed. */
+        void forgetUnflushed(TopicPartition topicPartition);
+
         /** Closes a failed log so that it can be recovered. Succeeds even if the log cannot be flushed. */
         CompletionStage<Void> close(TopicPartition topicPartition);
 
@@ -91,6 +95,8 @@ final class RoleDriver {
     enum Fault {
         /** The log could not be opened or read, or ran out of memory, but has all its records. */
         UNAVAILABLE,
+        /** A write or fsync has failed. The log has its flushed records, and its reopening may find the others. */
+        UNFLUSHED,
         /** The log is corrupt and was not opened. It is complete again if an operator restores its files. */
         REJECTED,
         /** The log may have lost records, or was found corrupt while it was in use. */
@@ -356,10 +362,12 @@ final class RoleDriver {
         if (slot != null && slot.handle != null && broken.add(id)) {
             slot.isCorrupt = isCorruption(cause);
             slot.staysOffline = cause instanceof InvariantException;
-            boolean mayLackRecords = slot.isCorrupt
-                    || slot.handle.log().replica().retention().mayHaveLostRecords()
+            ReplicaRetention log = slot.handle.log().replica().retention();
+            boolean mayLackFlushed = slot.isCorrupt
+                    || log.mayHaveLostFlushedRecords()
                     || (cause instanceof InvariantException violation && violation.mayLackRecords());
-            slot.fault = mayLackRecords ? Fault.LOST : Fault.UNAVAILABLE;
+            Fault lesser = log.mayHaveLostRecords() ? Fault.UNFLUSHED : Fault.UNAVAILABLE;
+            slot.fault = mayLackFlushed ? Fault.LOST : lesser;
             slot.needsEpoch = !slot.staysOffline;
             if (slot.fault == Fault.LOST) {
                 logs.recordLoss(slot.topicPartition());
@@ -417,6 +425,9 @@ final class RoleDriver {
         Slot slot = slots.get(id);
         if (slot != null && !slot.staysOffline && broken.remove(id)) {
             TopicPartition name = slot.topicPartition();
+            if (!LogFaults.reliesOnUnflushed(slot.partition.state())) {
+                logs.forgetUnflushed(name);
+            }
             restart(slot, slot.handle == null ? null : () -> logs.close(name));
         }
     }

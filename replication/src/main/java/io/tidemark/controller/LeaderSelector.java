@@ -85,6 +85,16 @@ public final class LeaderSelector {
         return Optional.ofNullable(elect(state, reached)).map(leader -> withNewLeader(state, leader, reached));
     }
 
+    /**
+     * Replaces a leader whose log is unusable for now. It keeps its entry, as if its broker had stopped (R7f).
+     *
+     * @param others the registered brokers without the leader's
+     */
+    public static Optional<PartitionState> afterLogFailure(
+            PartitionState state, Map<Integer, BrokerRegistration> others) {
+        return Optional.ofNullable(elect(state, others)).map(leader -> withNewLeader(state, leader, others));
+    }
+
     /** Elects the first running ISR member that never stopped. */
     private static Optional<PartitionState> withinIsr(
             PartitionState state, Map<Integer, BrokerRegistration> liveBrokers) {

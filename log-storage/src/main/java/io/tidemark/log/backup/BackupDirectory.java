@@ -217,6 +217,7 @@ final class BackupDirectory implements Closeable {
                 CopyEvidence.NONE,
                 state.recordsImports(),
                 List.of(),
+                List.of(),
                 found.features());
     }
 

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  *     SegmentGaps}. A release that does not record them drops this field
  * @param lostLogs the logs of a broker that may have lost records, flushed or not, until the cluster knows of that. The
  *     other fields describe the other logs
+ * @param failedLogs those of the {@code lostLogs} in which only a write or fsync has failed, so that they can lack only
+ *     unflushed records. A release that does not know this field drops it
  * @param features what a release must know to open the directory, in the order of their declaration
  */
 public record StoreState(
@@ -43,6 +46,7 @@ public record StoreState(
         CopyEvidence copy,
         boolean recordsImports,
         List<String> lostLogs,
+        List<String> failedLogs,
         Set<LogFeature> features) {
     /** Represents a run of a version that did not count its runs. */
     public static final long NO_RUN = -1;
@@ -61,6 +65,7 @@ public record StoreState(
             CopyEvidence.NONE,
             false,
             List.of(),
+            List.of(),
             Set.of());
 
     /**
@@ -78,14 +83,38 @@ public record StoreState(
 
     /** The state after any log may have lost records, flushed or not. */
     public StoreState withLoss() {
-        return withLosses(-1, true, List.of());
+        return withLosses(-1, true, List.of(), List.of());
     }
 
+    /** The state after these logs may have lost records, flushed or not. */
     public StoreState withLostLogs(List<String> names) {
-        return withLosses(storedSince, lossPossible, List.copyOf(names));
+        final List<String> lost =
+                Stream.concat(lostLogs.stream(), names.stream()).distinct().toList();
+        return withLosses(storedSince, lossPossible, lost, without(failedLogs, names));
     }
 
-    private StoreState withLosses(long stored, boolean isLossPossible, List<String> names) {
+    /** The state after a write or fsync of a log has failed. That does not undo an earlier loss. */
+    public StoreState withFailedLog(String name) {
+        return lostLogs.contains(name)
+                ? this
+                : withLosses(storedSince, lossPossible, with(lostLogs, name), with(failedLogs, name));
+    }
+
+    /** The state after the cluster has learned what a log may have lost, or it has turned out to be complete. */
+    public StoreState withoutLostLog(String name) {
+        final List<String> names = List.of(name);
+        return withLosses(storedSince, lossPossible, without(lostLogs, names), without(failedLogs, names));
+    }
+
+    private static List<String> with(List<String> names, String added) {
+        return Stream.concat(names.stream(), Stream.of(added)).toList();
+    }
+
+    private static List<String> without(List<String> names, List<String> removed) {
+        return names.stream().filter(name -> !removed.contains(name)).toList();
+    }
+
+    private StoreState withLosses(long stored, boolean isLossPossible, List<String> lost, List<String> failed) {
         return new StoreState(
                 run,
                 incarnation,
@@ -99,7 +128,8 @@ public record StoreState(
                 clock,
                 copy,
                 recordsImports,
-                names,
+                lost,
+                failed,
                 features);
     }
 
@@ -143,6 +173,7 @@ public record StoreState(
                 copy,
                 recordsImports,
                 lostLogs,
+                failedLogs,
                 used);
     }
 
@@ -154,7 +185,8 @@ public record StoreState(
         return lostLogs.isEmpty()
                 ? encodeFields()
                 : withLoss().encodeFields() + "lostLogs=" + String.join(",", lostLogs) + "\notherLogsStoredSince="
-                        + storedSince + "\notherLogsLossPossible=" + lossPossible + "\n";
+                        + storedSince + "\notherLogsLossPossible=" + lossPossible + "\n"
+                        + (failedLogs.isEmpty() ? "" : "failedLogs=" + String.join(",", failedLogs) + "\n");
     }
 
     private String encodeFields() {
@@ -216,10 +248,15 @@ public record StoreState(
                             Long.parseLong(values.getOrDefault("copiedAt", "0")),
                             Long.parseLong(values.getOrDefault("manifestsSince", "-1"))),
                     Boolean.parseBoolean(values.get("recordsImports")),
-                    lost.isEmpty() ? List.of() : List.of(lost.split(",", -1)),
+                    names(lost),
+                    names(values.getOrDefault("failedLogs", "")),
                     features);
         } catch (final NumberFormatException e) {
             return null;
         }
+    }
+
+    private static List<String> names(String text) {
+        return text.isEmpty() ? List.of() : List.of(text.split(",", -1));
     }
 }

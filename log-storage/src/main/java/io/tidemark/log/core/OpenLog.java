@@ -387,6 +387,10 @@ public final class OpenLog implements SizeLimit.Counted {
             status.recordFailure();
             FailureMarker.write(context.files());
             isMarked = true;
+            if (context.isReplica()) {
+                // The lane of an idle partition would not notice, and so would not have the log reopened.
+                listener.ownerWork(this);
+            }
         }
         if (!status.isUsable() || nowMs < retryAtMs) {
             return 0;

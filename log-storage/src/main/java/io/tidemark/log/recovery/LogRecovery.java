@@ -317,8 +317,9 @@ public final class LogRecovery {
             segments[i] = new Segment(logDir, each.baseOffset, each.size, each.index, each.times, sealed);
             // If an fsync failed in the earlier process, the page cache may show bytes that the disk lacks, and that no
             // later fsync would write. The segment therefore writes them again before its first fsync. After a machine
-            // failure, all that the scan has read came from the disk.
-            if (lastStop == LastStop.PROCESS_ENDED && !sealed) {
+            // failure, all that the scan has read came from the disk. But a new mount or a clean stop beside a failed
+            // log only looks like one.
+            if ((lastStop == LastStop.PROCESS_ENDED || evidence.hasFailed()) && !sealed && !closedAreSealed) {
                 segments[i].doubt(each.doubtFrom, each.size);
             }
         }

@@ -272,12 +272,12 @@ final class TailScan {
         if (evidence.lastStop() != LastStop.PROCESS_ENDED) {
             return evidence.isImported() && hasDataAfter(number);
         }
+        // After a failed fsync, the kernel may have dropped any unflushed page, as in a power failure.
+        if (evidence.hasFailed() && !evidence.isImported()) {
+            return false;
+        }
         if (hasDataAfter(number)) {
             return evidence.isImported() || !scanner.isZeroFrom(position);
-        }
-        // After a failed fsync, the kernel may have dropped any unflushed page.
-        if (evidence.hasFailed()) {
-            return false;
         }
         final BatchSearch search = new BatchSearch(file, found.get(number).size);
         return !search.isUnfinishedAppend(position, endOffset) && search.hasBatchFrom(position, endOffset);

@@ -163,6 +163,22 @@ public final class BrokerLife {
         return call("data directory cannot be marked as in use", storeMetadata::lostLogs);
     }
 
+    /** Returns whether a log is among the {@link #lostLogs()} only because a write or fsync has failed. */
+    public boolean lacksOnlyUnflushed(TopicPartition log) {
+        return storeMetadata.state().failedLogs().contains(log.toString());
+    }
+
+    /**
+     * Removes a log from {@link #lostLogs()} if it {@link #lacksOnlyUnflushed}. An open does this itself if it finds
+     * all the records that the log had when it failed.
+     *
+     * @param log a log whose unflushed records nobody relies on
+     */
+    public void forgetUnflushed(TopicPartition log) {
+        requireOpen.run();
+        storeMetadata.forgetFailedWrite(log);
+    }
+
     /**
      * Removes a log from {@link #lostLogs()}, once the cluster no longer relies on its records.
      *

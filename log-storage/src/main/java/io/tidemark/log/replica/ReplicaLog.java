@@ -191,4 +191,9 @@ public final class ReplicaLog {
     public void suspect(InternalError cause) {
         status.fail("mapped memory could not be accessed", cause);
     }
+
+    /** Throws the log's failure if it has one, or an {@link IllegalStateException} if it is closed. Any thread. */
+    public void requireWritable() {
+        status.requireWritable();
+    }
 }

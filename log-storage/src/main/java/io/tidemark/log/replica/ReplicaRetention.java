@@ -51,6 +51,11 @@ public final class ReplicaRetention {
         return status.mayHaveLostRecords();
     }
 
+    /** Returns whether those may be flushed records. A failed write or fsync loses only unflushed ones. Any thread. */
+    public boolean mayHaveLostFlushedRecords() {
+        return status.mayHaveLostFlushedRecords();
+    }
+
     /** Returns the last offset of what the store has reported to {@link LogStore#onCorruption}, or -1. */
     public long lastCorruptOffset() {
         return closedSegments.lastCorruptOffset();

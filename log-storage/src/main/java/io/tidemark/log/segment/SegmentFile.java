@@ -73,9 +73,25 @@ final class SegmentFile {
             try (PooledBuffer chunk = PooledBuffer.acquire()) {
                 // The same bytes, in place: readers and leases see no difference.
                 WholeTransfer.copy(open(), path(), doubtFrom, doubtTo, open(), chunk.bytes());
+                requireBatches(new BatchScanner(
+                        open(), doubtFrom, doubtTo, true, chunk.bytes().clear()));
             }
             doubtFrom = doubtTo;
         }
         return open().retain();
+    }
+
+    /**
+     * The kernel may have dropped a page since recovery checked it, so that the copy has read the older bytes of the
+     * disk. It cannot drop the pages any more, because they are now dirty.
+     */
+    private void requireBatches(BatchScanner scanner) throws IOException {
+        while (scanner.next()) {
+            // The scanner verifies the checksums.
+        }
+        if (scanner.position() < doubtTo) {
+            throw new IOException("unflushed records have vanished from the page cache, as after a failed fsync: file="
+                    + path() + ", position=" + scanner.position());
+        }
     }
 }

@@ -3,7 +3,9 @@ package io.tidemark.log.state;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.io.internal.Denials;
+import io.tidemark.log.io.internal.DirectoryOwnership.LostException;
 import io.tidemark.log.thread.Runner;
+import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,8 +25,12 @@ public final class LogStatus {
     private final MaintenanceFlag changed = new MaintenanceFlag();
     /** Whether any failure had another cause than a lack of memory. An fsync in flight can fail after the first. */
     private volatile boolean hasDiskFailure;
+    /** Whether any failure had another cause than a lack of memory or an error of the disk, such as corruption. */
+    private volatile boolean hasOtherFailure;
     /** Whether the store knows that the log may have lost records. */
     private volatile boolean isFailureRecorded;
+    /** Whether the store knows that those may be flushed ones. */
+    private volatile boolean isFlushedLossRecorded;
     /** Whether the log failed in the background, and no call has thrown for that yet. */
     private volatile boolean isFailureUnreported;
 
@@ -72,6 +78,9 @@ public final class LogStatus {
         final StorageException error;
         try {
             if (cause == null || !Runner.isOutOfMemory(cause)) {
+                if (!keepsFlushedRecords(cause)) {
+                    hasOtherFailure = true;
+                }
                 hasDiskFailure = true;
             }
             final String text = what + ": log=" + context.partition() + ", directory="
@@ -121,12 +130,34 @@ public final class LogStatus {
         return first != null && (hasDiskFailure || !context.isReplica() || !Runner.isOutOfMemory(first));
     }
 
+    /**
+     * Whether the log has failed in a way that can also lose flushed records. An error of the disk does not: it leaves
+     * the files as a power failure would.
+     */
+    public boolean mayHaveLostFlushedRecords() {
+        final Throwable first = failure;
+        return first != null && (hasOtherFailure || !(Runner.isOutOfMemory(first) || keepsFlushedRecords(first)));
+    }
+
+    private static boolean keepsFlushedRecords(@Nullable Throwable cause) {
+        if (cause instanceof CorruptLogException || cause instanceof LostException) {
+            return false;
+        }
+        return cause instanceof StorageException
+                ? keepsFlushedRecords(cause.getCause())
+                : cause instanceof IOException || cause instanceof InternalError;
+    }
+
     /** Reports a possible loss to the store. If that runs out of memory, the next call that sees it retries. */
     public void recordFailure() {
-        if (failure != null && !isFailureRecorded) {
+        final boolean mayLackFlushed = mayHaveLostFlushedRecords();
+        if (failure != null && !(mayLackFlushed ? isFlushedLossRecorded : isFailureRecorded)) {
             changed.set();
             if (mayHaveLostRecords()) {
-                context.callbacks().failed(context.partition());
+                context.callbacks().failed(context.partition(), mayLackFlushed);
+                if (mayLackFlushed) {
+                    isFlushedLossRecorded = true;
+                }
                 isFailureRecorded = true;
             }
         }

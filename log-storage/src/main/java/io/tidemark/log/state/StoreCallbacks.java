@@ -29,8 +29,8 @@ public interface StoreCallbacks {
     /** Called before mapping an active segment, so that the thread can first park other logs that it owns. */
     void writerOpens();
 
-    /** Reports a log failure: unflushed data may be lost even without a reboot. */
-    void failed(TopicPartition partition);
+    /** Reports a log failure: unflushed records may be lost even without a reboot, and maybe flushed ones. */
+    void failed(TopicPartition partition, boolean mayLackFlushed);
 
     SizeLimit sizeLimit();
 }

@@ -29,6 +29,7 @@ import io.tidemark.log.recovery.LogRecovery;
 import io.tidemark.log.recovery.RecoveredLog;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
+import io.tidemark.log.write.FailureMarker;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -119,6 +120,11 @@ abstract sealed class ClosedLog permits ClosedReplica, ClosedStandaloneLog {
                         .filter(base -> base >= 0)
                         .min()
                         .orElse(Long.MAX_VALUE);
+    }
+
+    /** The marker is missing if the disk has rejected it too. */
+    final boolean hasFailed() {
+        return store.hasFailed(partition) || FailureMarker.exists(logDir);
     }
 
     final boolean mayBeReplaced() {

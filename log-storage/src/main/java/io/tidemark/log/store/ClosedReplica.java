@@ -15,7 +15,6 @@ import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.recovery.LogRecovery;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
-import io.tidemark.log.write.FailureMarker;
 import java.io.IOException;
 import java.util.List;
 
@@ -45,7 +44,7 @@ final class ClosedReplica extends ClosedLog {
                 isStartRecorded,
                 closedSizeBytes,
                 isImported,
-                FailureMarker.exists(logDir),
+                hasFailed(),
                 -1,
                 Long.MAX_VALUE,
                 mayBeReplaced(),

@@ -28,7 +28,6 @@ import io.tidemark.log.recovery.LogRecovery;
 import io.tidemark.log.recovery.RecoveredLog;
 import io.tidemark.log.segment.DeferredFileCleanup;
 import io.tidemark.log.segment.SegmentDirectory;
-import io.tidemark.log.write.FailureMarker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -118,7 +117,7 @@ final class ClosedStandaloneLog extends ClosedLog {
                 bounds.wasFound(),
                 closedSizeBytes,
                 isImported,
-                FailureMarker.exists(logDir),
+                hasFailed(),
                 flushed,
                 flushed,
                 mayBeReplaced(),
@@ -234,6 +233,7 @@ final class ClosedStandaloneLog extends ClosedLog {
      * @param endOffset the log is durable up to here
      */
     private void adopt(long startOffset, long endOffset) throws IOException {
+        CopiedFiles.forceLog(fileSystem, logDir.directory());
         final long storedStart = store.offsets().logStart(partition);
         final boolean isFromOneCopy = origin.isLive() && origin.store().isTouched();
         if (storedStart > startOffset && !isFromOneCopy && bounds.isAt(store.homeOf(partition))) {

@@ -17,7 +17,6 @@ import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
 import io.tidemark.log.recovery.RecoveredLog;
-import io.tidemark.log.recovery.SuspectPages;
 import io.tidemark.log.segment.LogView;
 import io.tidemark.log.segment.MappingCache;
 import io.tidemark.log.segment.SegmentDirectory;
@@ -189,7 +188,7 @@ public final class LogLoader {
         }
         // A replica would let the bounds file become wrong.
         SmallFile.delete(fileSystem, LogFile.BOUNDS.in(path));
-        final ClosedLog closed = new ClosedReplica(partition, logDir, storeMetadata, layout.isImported(path));
+        final ClosedLog closed = new ClosedReplica(partition, logDir, storeMetadata, isImported(partition));
         OpeningRepairs.removeStaleFiles(closed, OnCorruption.FAIL);
         try {
             return recover(closed);
@@ -221,7 +220,7 @@ public final class LogLoader {
             SmallFile.delete(fileSystem, LogFile.BOUNDS.in(path));
         }
         final ClosedStandaloneLog closed = new ClosedStandaloneLog(
-                partition, logDir, storeMetadata, layout.isImported(path), storeMetadata.originOf(partition));
+                partition, logDir, storeMetadata, isImported(partition), storeMetadata.originOf(partition));
         OpeningRepairs.prepare(closed, config, host);
         if (stored == null) {
             layout.assignTopicId(path, topicId);
@@ -232,6 +231,11 @@ public final class LogLoader {
             OpeningRepairs.repairOrReject(closed, e, host);
             return recover(closed);
         }
+    }
+
+    /** A log that fails in the first run of its data directory may have no file yet that tells it from Kafka's. */
+    private boolean isImported(TopicPartition partition) throws IOException {
+        return !storeMetadata.hasFailedInRun(partition) && layout.isImported(directories.directoryOf(partition));
     }
 
     private void create(TopicPartition partition, UUID topicId) throws IOException {
@@ -287,8 +291,12 @@ public final class LogLoader {
                 storeMetadata.recordMissing(List.of(partition));
             }
             storeMetadata.markRecovered(logDir.directory(), found.evidence());
-            if (FailureMarker.exists(logDir)) {
-                SuspectPages.rewrite(fileSystem, recovered.view(), recovered.flushedOffset());
+            if (found.evidence().hasFailed()) {
+                // Only the page cache has the unflushed batches, and may drop them at any time. A segment writes them
+                // again before its first fsync. If the disk still fails, so does the open.
+                for (int i = 0; i < recovered.view().segmentCount(); i++) {
+                    recovered.view().segment(i).force();
+                }
                 FailureMarker.remove(logDir);
             }
             final LogOwners owners = LogOwners.of(
@@ -342,6 +350,7 @@ public final class LogLoader {
     /** The usual recovery rules apply from now on, so the recovery point must lie above any gaps. */
     private void finishImport(OpenLog log, Path directory, UUID topicId) throws IOException {
         log.flusher().flush();
+        CopiedFiles.forceLog(fileSystem, directory);
         storeMetadata.offsets().writeRecoveryPoint(log.partition(), log.view().endOffset());
         if (log.view().sizeBytes() > 0) {
             SegmentGaps.allowBelow(fileSystem, directory, log.view().endOffset());

@@ -109,8 +109,12 @@ public final class StoreListeners implements StoreCallbacks, OpenLog.Listener {
     }
 
     @Override
-    public void failed(TopicPartition partition) {
-        storeMetadata.recordLoss(partition);
+    public void failed(TopicPartition partition, boolean mayLackFlushed) {
+        if (mayLackFlushed) {
+            storeMetadata.recordLoss(partition);
+        } else {
+            storeMetadata.recordFailedWrite(partition);
+        }
     }
 
     @Override

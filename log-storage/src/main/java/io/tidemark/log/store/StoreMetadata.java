@@ -22,7 +22,6 @@ import io.tidemark.log.replica.shared.StorageIdentity;
 import io.tidemark.log.state.StoreClock;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -71,6 +70,9 @@ public final class StoreMetadata {
     private final Map<String, Long> closedSizes = new HashMap<>();
     /** Replicas that were closed without a flush and still count as complete. Any of them makes a shutdown unclean. */
     private final Set<TopicPartition> unflushed = new HashSet<>();
+
+    /** The log ends of the logs that were closed after a failure of their disk, until they are opened again. */
+    private final Map<TopicPartition, Long> failedEnds = new HashMap<>();
 
     private StorageIdentity identity;
     /** Written under the monitor. */
@@ -358,6 +360,10 @@ public final class StoreMetadata {
     /** Durably marks the directory as in use, removing the clean shutdown marker. Must precede any write. */
     public synchronized void beginRun() throws IOException {
         if (!isRunning) {
+            if (copies.isTouched() || copies.areFilesReplaced()) {
+                // This comes first, because the new state erases the evidence.
+                CopiedFiles.forceDataDirectory(directories, directory);
+            }
             markShrunkLogs();
             final boolean hasUnrecovered = unrecoveredAtStop == null || !unrecoveredAtStop.isEmpty();
             final boolean isUnsure = hasUnrecovered && offsets.areRecoveryPointsLost() && !state.equals(StoreState.NEW);
@@ -443,6 +449,7 @@ public final class StoreMetadata {
                 copies.evidence(copiedAt, isBrokers() || incarnation >= 0 ? -1 : stateAtOpen.boundsSince()),
                 recordsImports,
                 state.lostLogs(),
+                state.failedLogs(),
                 state.features());
         // Earlier releases drop this field, and list no features. A log that opens lists its own archive.
         final boolean followsEarlierRelease = !isBrokers() && state.copy().boundsSince() < 0;
@@ -545,6 +552,7 @@ public final class StoreMetadata {
         opened.remove(partition);
         closedInRun.remove(partition);
         unflushed.remove(partition);
+        failedEnds.remove(partition);
         closedSizes.remove(partition.toString());
     }
 
@@ -556,6 +564,11 @@ public final class StoreMetadata {
         unflushed.remove(log.partition());
         closedSizes.remove(log.partition().toString());
         offsets.updateRecoveryPoint(log);
+        final Long failedEnd = failedEnds.remove(log.partition());
+        if (failedEnd != null && log.view().endOffset() >= failedEnd) {
+            // The open has found every record, and has written the unflushed ones again (R7f).
+            forgetFailedWrite(log.partition());
+        }
     }
 
     synchronized void logClosed(OpenLog log) {
@@ -569,6 +582,12 @@ public final class StoreMetadata {
                 isUnclean = true;
             }
             closedInRun.put(log.partition(), LastStop.PROCESS_ENDED);
+            if (log.owners().status().mayHaveLostRecords()) {
+                failedEnds.put(log.partition(), log.view().endOffset());
+                // The last checkpoint may say 100 although the log was flushed up to 150. The next open would then take
+                // a missing record at 120 for a torn tail.
+                offsets.updateRecoveryPoint(log);
+            }
         } else {
             closedInRun.put(log.partition(), LastStop.CLEAN);
             if (log.view().startOffset() < log.view().endOffset()) {
@@ -586,9 +605,9 @@ public final class StoreMetadata {
 
     /** Only a broker has a cluster to tell, so any other directory records the loss for all its logs. */
     private StoreState withLossOf(Collection<TopicPartition> partitions) {
-        final Set<String> names = new LinkedHashSet<>(state.lostLogs());
-        partitions.forEach(partition -> names.add(partition.toString()));
-        return isBrokers() ? state.withLostLogs(List.copyOf(names)) : state.withLoss();
+        final List<String> names =
+                partitions.stream().map(TopicPartition::toString).toList();
+        return isBrokers() ? state.withLostLogs(names) : state.withLoss();
     }
 
     private void write(StoreState next) throws IOException {
@@ -599,9 +618,35 @@ public final class StoreMetadata {
     }
 
     /**
-     * Durably records the failure of a log. After a failed fsync the kernel may drop dirty pages, losing data even
-     * without a reboot.
+     * Durably records that a write or fsync of a log has failed. The kernel may then drop dirty pages, which loses
+     * unflushed records even without a reboot.
      */
+    public synchronized void recordFailedWrite(TopicPartition partition) {
+        if (isBrokers()) {
+            writeOrRemember(state.withFailedLog(partition.toString()));
+        } else {
+            recordLoss(partition);
+        }
+    }
+
+    /** Whether this process has had the log open, and has closed it after a failure of its disk. */
+    synchronized boolean hasFailedInRun(TopicPartition partition) {
+        return failedEnds.containsKey(partition);
+    }
+
+    /** Whether the log has not been opened since it failed, as far as that is known without its marker. */
+    synchronized boolean hasFailed(TopicPartition partition) {
+        return hasFailedInRun(partition) || state.failedLogs().contains(partition.toString());
+    }
+
+    /** Undoes {@link #recordFailedWrite}, unless the log may also lack flushed records. */
+    public synchronized void forgetFailedWrite(TopicPartition partition) {
+        if (state.failedLogs().contains(partition.toString())) {
+            forgetLoss(partition);
+        }
+    }
+
+    /** Durably records that a log may have lost records, flushed or not. */
     public synchronized void recordLoss(TopicPartition partition) {
         isUnclean |= !isBrokers();
         writeOrRemember(withLossOf(List.of(partition)));
@@ -615,9 +660,8 @@ public final class StoreMetadata {
 
     /** Removes a log from {@link #lostLogs}. */
     public synchronized void forgetLoss(TopicPartition partition) {
-        final List<String> names = new ArrayList<>(state.lostLogs());
-        if (names.remove(partition.toString())) {
-            writeOrRemember(state.withLostLogs(names));
+        if (state.lostLogs().contains(partition.toString())) {
+            writeOrRemember(state.withoutLostLog(partition.toString()));
         }
     }
 

@@ -67,18 +67,25 @@ public final class AppendStage {
         event.stateChange.clear();
     }
 
-    /** Rolls or releases an idle log's active segment, so that retention can proceed and files can be closed. */
+    /**
+     * Rolls or releases an idle log's active segment, so that retention can proceed and files can be closed.
+     * Maintenance also sends this event for a log that has failed.
+     */
     private void onLogWork(ReplicationEvent event) {
         Log log = event.command.log();
-        if (!roles.owns(log)) {
+        LanePartition partition = roles.ownerOf(log);
+        if (partition == null) {
             // Another thread may be truncating the log, or closing it after its release.
             return;
         }
         try {
+            log.replica().requireWritable();
             log.doOwnerWork();
         } catch (StorageException | IllegalStateException e) {
-            // A failed log throws again on the next append or fetch, which fences the partition. A closed log needs no
-            // action.
+            // After a failed fsync in the background, the log must be reopened before the kernel drops its pages.
+            if (log.isFailed()) {
+                faults.fail(partition, e);
+            }
         }
     }
 

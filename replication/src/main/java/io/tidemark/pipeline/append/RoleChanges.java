@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Adds and removes the lane's partitions, and derives this broker's role from each partition state. */
 final class RoleChanges {
@@ -53,9 +54,10 @@ final class RoleChanges {
         this.compaction = compaction;
     }
 
-    boolean owns(Log log) {
+    @Nullable
+    LanePartition ownerOf(Log log) {
         LanePartition partition = logs.get(log);
-        return partition != null && partition.append.truncation() == null;
+        return partition != null && partition.append.truncation() == null ? partition : null;
     }
 
     void onApplyState(ReplicationEvent event) {

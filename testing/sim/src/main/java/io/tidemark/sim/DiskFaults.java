@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Disk faults: I/O errors, a full disk and bit rot. */
 final class DiskFaults implements FaultFamily {
@@ -29,6 +30,10 @@ final class DiskFaults implements FaultFamily {
     public boolean inject(Fault fault, SimBroker broker) {
         if (fault.kind() == Fault.Kind.ROT) {
             return broker.isRunning() && rot(fault, broker);
+        }
+        if (fault.kind() == Fault.Kind.FSYNC_ERROR
+                && cluster.world().parameters().fsynced()) {
+            return failFsyncsAnywhere(fault, broker);
         }
         // After a failed write or fsync, the broker may have lost data.
         boolean mayLose = fault.kind() != Fault.Kind.DISK_FULL;
@@ -70,6 +75,29 @@ final class DiskFaults implements FaultFamily {
             }
         }
         cluster.oracle().onDiskFault(broker);
+        return true;
+    }
+
+    /**
+     * Fails one fsync or all for a while, on one broker or on all, as with shared storage. An FSYNCED topic loses
+     * nothing by that, so it must continue without an operator.
+     */
+    private boolean failFsyncsAnywhere(Fault fault, SimBroker broker) {
+        boolean isEverywhere = fault.number() % 2 == 0;
+        Predicate<Path> files = fault.number() % 5 == 0 ? file -> true : DiskFaults::isMapped;
+        for (SimBroker each : isEverywhere ? cluster.brokers() : List.of(broker)) {
+            FaultyFileSystem disk = each.disk();
+            if (fault.number() % 3 == 0) {
+                disk.failNth(Call.FORCE, files, 1 + fault.number() % 20, new IOException("injected: force"));
+            } else {
+                disk.failAll(Call.FORCE, files, new IOException("injected: force"));
+                nemesis.later(fault.durationNs() * (1 + each.id % 2), disk::heal);
+            }
+            cluster.oracle().onDiskFault(each);
+        }
+        if (isEverywhere) {
+            nemesis.reached("fsyncs failed everywhere at once");
+        }
         return true;
     }
 

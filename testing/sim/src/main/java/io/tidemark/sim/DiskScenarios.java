@@ -5,6 +5,7 @@ import static io.tidemark.sim.Checks.assertTrue;
 
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 
 /** A disk fails under a live broker: other replicas take over, and the replica recovers without a restart. */
@@ -24,6 +25,70 @@ final class DiskScenarios {
         assertEquals(process, scenario.process(leader));
         assertTrue(!leader.hasFailed());
         scenario.commit(3);
+    }
+
+    // R7f: the fsyncs fail on shared storage. The disk of the replica that is elected last never recovers.
+    @Setup(fsynced = true)
+    void shouldContinueWithTheReplicasWhoseFsyncsWorkAgain(Scenario scenario) {
+        scenario.commit(5);
+        scenario.cluster.brokers().forEach(broker -> failEveryFsync(scenario, broker));
+        scenario.send(3);
+        scenario.runFor(2 * Scenario.SECOND_NS);
+        SimBroker dead = scenario.leader();
+        for (SimBroker broker : scenario.cluster.brokers()) {
+            dropUnwrittenPages(broker);
+            if (broker != dead) {
+                broker.disk().heal();
+            }
+        }
+        scenario.commit(5);
+        assertTrue(!scenario.isInSync(dead));
+        assertTrue(!scenario.record().isLossy());
+    }
+
+    // R7f, D-05: the only replica writes its unflushed records again, so that they survive a later power failure.
+    @Setup(brokers = 1, replicationFactor = 1, minIsr = 1, fsynced = true)
+    void shouldContinueAloneAfterAFailedFsync(Scenario scenario) {
+        SimBroker only = scenario.leader();
+        scenario.commit(5);
+        fail(scenario, only, Call.FORCE);
+        scenario.commit(200);
+        scenario.powerOff(only);
+        scenario.restart(only);
+        scenario.commit(1);
+    }
+
+    // R7f: the only replica of a REPLICATED topic has lost acknowledged records with the pages of a failed fsync.
+    @Setup(brokers = 1, replicationFactor = 1, minIsr = 1)
+    void shouldStayOfflineIfAcknowledgedRecordsCannotBeWrittenAgain(Scenario scenario) {
+        SimBroker only = scenario.leader();
+        scenario.commit(50);
+        failBackgroundFlush(scenario, only);
+        dropUnwrittenPages(only);
+        scenario.runFor(10 * Scenario.SECOND_NS);
+        Scenario.demand("I-01", scenario.record().entryOf(only.id) == 0, "it is marked: " + scenario.record());
+        scenario.await("a reply", scenario.client.client().electUnclean(SimClient.TOPIC)::isDone);
+        scenario.await("it leads", () -> scenario.log(only).role.equals("LEADER"));
+    }
+
+    /** Returns when the log has failed. */
+    static void failBackgroundFlush(Scenario scenario, SimBroker broker) {
+        fail(scenario, broker, Call.FORCE);
+        scenario.alter("flush.ms", "100");
+        scenario.await("the fsync fails", () -> !broker.disk().isFaultPending());
+    }
+
+    static void failEveryFsync(Scenario scenario, SimBroker broker) {
+        broker.disk().failAll(Call.FORCE, DiskScenarios::isLog, new IOException("injected: force"));
+        scenario.cluster.oracle().onDiskFault(broker);
+    }
+
+    static void dropUnwrittenPages(SimBroker broker) {
+        try {
+            broker.disk().dropUnwrittenPages();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     // D-10: an isolated leader exceeds its retention size with uncommitted records.

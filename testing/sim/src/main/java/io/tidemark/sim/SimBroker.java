@@ -209,6 +209,12 @@ final class SimBroker {
             syncAgents.forEach(sync -> sync.stall(forNs));
         }
 
+        /** Stalls only the sync agent that is woken first. */
+        void stallFirstSyncAgent(long forNs) {
+            Object first = broker.lanes().get(0).sync().agents().get(0);
+            syncAgents.stream().filter(sync -> sync.agent == first).forEach(sync -> sync.stall(forNs));
+        }
+
         /** Ends a lane without notifying the conductor. */
         void endLane(int number) {
             laneAgents.stream()

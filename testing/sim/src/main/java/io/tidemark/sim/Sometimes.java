@@ -26,6 +26,7 @@ final class Sometimes {
         "coordination requests throttled",
         "client killed",
         "cold pages loaded",
+        "fsyncs failed everywhere at once",
         "fetch size grew",
         "fetch size shrank",
         "clock of a machine jumped",

@@ -17,6 +17,21 @@ final class StallScenarios {
         scenario.awaitInSync(a, true);
     }
 
+    // R-02, F18: one sync agent hangs, while the others keep completing the fsyncs of its lane.
+    @Setup(partitions = 2, fsynced = true)
+    void shouldResignWhenOneFsyncStallsBesideOthers(Scenario scenario) {
+        SimBroker a = scenario.leader();
+        scenario.commit(3);
+        scenario.runFor(Scenario.SECOND_NS);
+        scenario.process(a).stallFirstSyncAgent(60 * Scenario.SECOND_NS);
+        for (int i = 0; i < 25; i++) {
+            scenario.cluster.oracle().models().keySet().forEach(scenario.client::sendTo);
+            scenario.runFor(Scenario.SECOND_NS / 5);
+        }
+        assertEquals(1, scenario.process(a).broker.counters().get("lane.stalls"));
+        scenario.awaitInSync(a, true);
+    }
+
     // L-19, F18: the first roll of a log makes its lane wait for several fsyncs, together longer than the session TTL.
     void shouldKeepLeadersWhileARollNeedsManySlowFsyncs(Scenario scenario) {
         scenario.send(1500);

@@ -76,8 +76,8 @@ final class ClusterWorkTest {
             commits("commit an fsynced record", cluster, cluster.clients().get(0))
                     .assertAtMost(FRAMES, 8.2)
                     .assertAtMost(SOCKET_WRITES, 8.2)
-                    .assertAtMost(POLLS, 19.5)
-                    .assertAtMost(WAKE_UPS, 11.6)
+                    .assertAtMost(POLLS, 21.5)
+                    .assertAtMost(WAKE_UPS, 13.2)
                     .assertAtMost(FSYNCS, 3.2)
                     .assertAtMost(FILE_CALLS, 6.2);
         }

@@ -33,7 +33,7 @@ final class DiskScenariosTest {
         assertEquals(leader, scenario.leader());
     }
 
-    // Below min ISR, the failed member stays in the ELR, marked as lost.
+    // Below min ISR, the failed member stays in the ELR.
     @Test
     @Setup(replicationFactor = 2, fsynced = true)
     void shouldNotWaitForeverForAFailedMemberThatStaysEligible(Scenario scenario) {
@@ -46,6 +46,32 @@ final class DiskScenariosTest {
 
         scenario.awaitInSync(follower, true);
         scenario.commit(3);
+    }
+
+    // The process is killed before it has reopened its log, and the kernel drops the unwritten pages.
+    @Test
+    @Setup(brokers = 1, replicationFactor = 1, minIsr = 1, fsynced = true)
+    void shouldContinueAloneIfItRestartsAfterAFailedFsync(Scenario scenario) {
+        SimBroker only = scenario.leader();
+        scenario.commit(5);
+        DiskScenarios.failEveryFsync(scenario, only);
+        scenario.send(200);
+        scenario.runFor(Scenario.SECOND_NS / 2);
+        scenario.kill(only);
+        DiskScenarios.dropUnwrittenPages(only);
+        only.disk().heal();
+        scenario.restart(only);
+        scenario.commit(1);
+    }
+
+    @Test
+    @Setup(brokers = 1, replicationFactor = 1, minIsr = 1)
+    void shouldContinueAloneIfItCanWriteItsAcknowledgedRecordsAgain(Scenario scenario) {
+        SimBroker only = scenario.leader();
+        scenario.commit(50);
+        DiskScenarios.failBackgroundFlush(scenario, only);
+        scenario.commit(1);
+        assertTrue(!scenario.record().isLossy());
     }
 
     @Test

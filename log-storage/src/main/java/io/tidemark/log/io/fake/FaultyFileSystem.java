@@ -174,6 +174,15 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
         return from == failedFiles.size() ? List.of() : List.copyOf(failedFiles.subList(from, failedFiles.size()));
     }
 
+    /** Drops the pages that failed fsyncs have left unwritten, as the kernel may at any time. */
+    public synchronized void dropUnwrittenPages() throws IOException {
+        for (final Path path : failedFiles) {
+            if (exists(path) && !isDirectory(path)) {
+                image.file(path).dropCleanPages();
+            }
+        }
+    }
+
     /** Fails every call from the nth next mutating call on. */
     public synchronized void crashAt(long n) {
         crashAt = calls + n;

@@ -175,6 +175,20 @@ final class PowerImage {
             versions.clear();
         }
 
+        /** Drops the pages that a failed fsync has marked clean, so that reads return the bytes of the disk. */
+        void dropCleanPages() throws IOException {
+            final byte[] content = live();
+            try (FileHandle file = disk.open(path, FileSystem.OpenMode.WRITE)) {
+                for (final int page : cleanPages.keySet()) {
+                    final int length = Math.min(PAGE, content.length - page * PAGE);
+                    if (length > 0 && isClean(content, page * (PAGE / SECTOR))) {
+                        file.write(ByteBuffer.wrap(page(durable, page), 0, length), (long) page * PAGE);
+                    }
+                }
+            }
+            cleanPages.clear();
+        }
+
         private byte[] live() throws IOException {
             final byte[] removed = last;
             return removed != null ? removed : disk.exists(path) ? contentOf(disk, path) : durable;
