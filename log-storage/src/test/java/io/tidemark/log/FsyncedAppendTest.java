@@ -137,6 +137,24 @@ class FsyncedAppendTest {
     }
 
     @Test
+    void shouldSkipTheTimedFlushWhileOthersKeepUp() {
+        store = LogStore.open(root, LogStoreConfig.defaults(), disk, time.epochClock(), time.nanoClock());
+        try (Log log = StandaloneLogs.open(
+                store, LogConfig.builder().durability(LogDurability.PAGE_CACHE).build(), false)) {
+            for (int i = 0; i < 20; i++) {
+                log.flush();
+                log.append(VALUE);
+                time.pass(Duration.ofMillis(100));
+                log.maintain();
+                assertEquals(i, log.flushedOffset());
+            }
+            time.pass(Duration.ofMillis(400));
+            log.maintain();
+            assertEquals(20, log.flushedOffset());
+        }
+    }
+
+    @Test
     void shouldShareOneFsyncAmongTheAppendsThatArriveDuringAnother() throws Exception {
         final AtomicBoolean isSlow = new AtomicBoolean();
         final StalledFileSystem slow = new StalledFileSystem(disk, StalledFileSystem.Call.FORCE, file -> isSlow.get());

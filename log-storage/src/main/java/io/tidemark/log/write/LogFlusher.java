@@ -44,6 +44,10 @@ public final class LogFlusher {
 
     // The flushes for flushRecords and flushInterval. Guarded by the monitor, which is never held during I/O.
     private long unforcedSinceMs = UNKNOWN;
+    /** The log end at {@link #markMs}. Later records were appended after that time. */
+    private long markOffset;
+
+    private long markMs;
     private long retryAtMs = UNKNOWN;
     private boolean isClaimed;
     /** Whether the store runs them outside its cycles. */
@@ -254,13 +258,18 @@ public final class LogFlusher {
     }
 
     private synchronized boolean isDue(long nowMs) {
-        final long unforced = segments.view().endOffset() - flushPoint.flushedOffset();
+        final long end = segments.view().endOffset();
+        final long flushed = flushPoint.flushedOffset();
+        final long unforced = end - flushed;
         if (unforced <= 0) {
             unforcedSinceMs = UNKNOWN;
             return false;
         }
-        if (unforcedSinceMs == UNKNOWN) {
-            unforcedSinceMs = nowMs;
+        // A busy log always has unflushed records. While other flushes keep those young, it needs no timed one.
+        if (unforcedSinceMs == UNKNOWN || flushed >= markOffset) {
+            unforcedSinceMs = unforcedSinceMs == UNKNOWN ? nowMs : markMs;
+            markOffset = end;
+            markMs = nowMs;
         }
         return unforced >= settings.config().flushRecords()
                 || nowMs - unforcedSinceMs >= settings.config().flushInterval().toMillis();
