@@ -47,13 +47,13 @@ class VerifiedPowerFailuresTest {
     class FormatLog extends FormatLogTest {}
 
     @Nested
+    class FsyncedAppend extends FsyncedAppendTest {}
+
+    @Nested
     class FullDisk extends FullDiskTest {}
 
     @Nested
     class GroupCommit extends GroupCommitTest {}
-
-    @Nested
-    class HeldAppends extends HeldAppendsTest {}
 
     @Nested
     class KilledReplicas extends KilledReplicasTest {}
