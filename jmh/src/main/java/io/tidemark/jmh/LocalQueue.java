@@ -42,7 +42,7 @@ interface LocalQueue {
         private long nextDeletionNs = System.nanoTime();
 
         OnLog(Path directory) {
-            LogConfig config = FilledLogs.pageCache()
+            LogConfig config = LogConfig.builder()
                     .cleanupPolicy(CleanupPolicy.NONE)
                     .segmentBytes(16 << 20)
                     .build();
@@ -58,7 +58,6 @@ interface LocalQueue {
             for (int i = 0; i < copies; i++) {
                 log.appendWaiting(null, message, Duration.ofSeconds(30));
             }
-            log.flush();
         }
 
         @Override
