@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.broker.Broker;
 import io.tidemark.client.Client;
 import io.tidemark.client.Listener;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.fixture.LocalBrokers;
@@ -45,7 +46,12 @@ class InboxPowerFailureTest extends DatabaseCase {
         start(cluster, ids);
         Client remote = closing(Client.connect(cluster.broker(1).address()));
         await(count, () -> remote.admin().describeCluster().brokers().size());
-        remote.admin().createTopic(name, 1, count);
+        remote.admin()
+                .createTopic(NewTopic.builder(name)
+                        .partitions(1)
+                        .replicationFactor(count)
+                        .durability(NewTopic.Durability.REPLICATED)
+                        .build());
         sql("CREATE TABLE bills (id serial, text text)");
         List<String> expected = new ArrayList<>(send(remote, "old", 0, 10));
         CompletableFuture<Boolean> isAtLast = new CompletableFuture<>();

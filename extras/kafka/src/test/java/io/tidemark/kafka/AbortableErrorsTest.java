@@ -5,15 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.NewTopic;
-import io.tidemark.log.checkpoint.SmallFile;
-import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.testing.Sampled;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -105,7 +104,7 @@ final class AbortableErrorsTest {
     @ParameterizedTest
     @ValueSource(strings = {"idle", "same partition", "new partition", "offsets", "commit"})
     @Sampled
-    void theProducerContinuesAfterAReboot(String step) throws IOException {
+    void theProducerContinuesAfterARestore(String step) throws IOException {
         producer = newProducer("plain");
         commit("before");
         producer.beginTransaction();
@@ -113,7 +112,7 @@ final class AbortableErrorsTest {
             send(0, "aborted");
             producer.flush();
         }
-        reboot();
+        restore();
 
         assertThrows(KafkaException.class, () -> commitAfter(step.equals("idle") ? "same partition" : step));
         producer.abortTransaction();
@@ -122,12 +121,11 @@ final class AbortableErrorsTest {
         assertEquals(List.of("before", "after"), committed());
     }
 
-    private void reboot() throws IOException {
+    /** A meta.properties that was written again shows a restored copy, so every partition declares a loss. */
+    private void restore() throws IOException {
         cluster.broker(1).abort();
-        Path file = root.resolve("broker-1/tidemark.properties");
-        SystemFileSystem files = new SystemFileSystem();
-        String text = SmallFile.read(files, file).replaceFirst("crc32c=.*\n", "");
-        SmallFile.replaceSealed(files, file, text.replaceFirst("(?m)^bootId=.*$", "bootId=" + UUID.randomUUID()));
+        Path file = root.resolve("broker-1/meta.properties");
+        Files.move(Files.copy(file, root.resolve("copy")), file, StandardCopyOption.REPLACE_EXISTING);
         cluster.restart(root, 1);
     }
 

@@ -421,6 +421,7 @@ class ReplicatedTest {
                 .createTopic(NewTopic.builder(name + ".commands")
                         .partitions(2)
                         .replicationFactor(1)
+                        .durability(NewTopic.Durability.REPLICATED)
                         .setting("unclean.leader.election.enable", "true")
                         .build());
         final String message = failure(

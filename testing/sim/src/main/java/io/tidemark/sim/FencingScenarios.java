@@ -7,6 +7,7 @@ import static io.tidemark.sim.TransactionWorkload.output;
 
 import io.tidemark.sim.KafkaStyleProducer.Recovery;
 import io.tidemark.wire.TransactionRequest;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,21 +64,23 @@ final class FencingScenarios {
         script.finish();
     }
 
-    // The first power failure loses the ids, the second their later epochs, and the third their later producer ids.
+    // The first restore loses the ids, the second their later epochs, and the third their later producer ids.
     @Setup(brokers = 1, replicationFactor = 1, minIsr = 1)
     void shouldContinueAfterTheCoordinatorHasLostRecords(Scenario scenario) {
         Script script = new Script(scenario);
         SimBroker broker = scenario.cluster.broker(1);
         List<SimProducer> producers = script.eachKind();
+        Path copy = script.backUp(broker);
         for (int round = 0; round < 3; round++) {
             producers.forEach(script::open);
-            script.losePower(broker);
+            script.restore(broker, copy);
+            copy = script.backUp(broker);
             for (SimProducer producer : producers) {
                 script.succeeds(producer.commit());
                 demand("T-04", script.commits(producer, 3), producer.name + " commits after the loss");
             }
             if (round == 0) {
-                script.flush(broker);
+                copy = script.backUp(broker);
                 for (SimProducer producer : producers) {
                     script.open(producer);
                     script.timeOut();
@@ -96,9 +99,9 @@ final class FencingScenarios {
         SimBroker broker = scenario.cluster.broker(1);
         List<SimProducer> producers = script.eachKind();
         producers.forEach(script::abortAndCommitNext);
-        script.flush(broker);
+        Path copy = script.backUp(broker);
         producers.forEach(script::open);
-        script.losePower(broker);
+        script.restore(broker, copy);
 
         for (SimProducer producer : producers) {
             demand("T-01", !script.succeeds(producer.commit()), producer.name + " is told of its lost transaction");
@@ -107,19 +110,20 @@ final class FencingScenarios {
         script.finish();
     }
 
-    // The partition keeps a record of the lost transaction, which must not join the next one.
+    // A replicated partition keeps a record and loses its abort marker. The record must not join the next transaction.
     @Setup(brokers = 1, replicationFactor = 1, minIsr = 1)
     void shouldResumeWithoutTheRecordsOfALostTransaction(Scenario scenario) {
         Script script = new Script(scenario);
         SimBroker broker = scenario.cluster.broker(1);
         SimProducer producer = script.kafka("js", Recovery.SAME_EPOCH);
         script.abortAndCommitNext(producer);
-        script.flush(broker);
         script.open(producer);
         broker.writeBack(output(0).toString());
-        script.losePower(broker);
-
         Checks.assertTrue(script.succeeds(producer.abort()));
+        scenario.runFor(SECOND_NS);
+        scenario.powerOff(broker);
+        script.restartAfterALoss(broker);
+
         Checks.assertTrue(script.succeeds(producer.begin()));
         demand("T-01", !script.succeeds(producer.write(output(0))), "a write does not continue the lost transaction");
         script.abortAndCommitNext(producer);
@@ -185,17 +189,23 @@ final class FencingScenarios {
             scenario.runFor(TIMEOUT.toNanos() + SECOND_NS);
         }
 
-        /** Restarts a broker cleanly, so that a power failure loses only what follows. */
-        void flush(SimBroker broker) {
+        /** Copies a running broker's files, once they include the logs of the coordinators. */
+        Path backUp(SimBroker broker) {
+            ask(scenario, new TransactionRequest.DescribeTransaction("any"));
             scenario.runFor(2 * SECOND_NS);
-            broker.beginClose(() -> {});
-            scenario.await("the clean stop", () -> !broker.isRunning());
-            scenario.restart(broker);
-            scenario.runFor(5 * SECOND_NS);
+            broker.writeBack();
+            return broker.backUp();
         }
 
-        void losePower(SimBroker broker) {
-            scenario.powerOff(broker);
+        /** Makes the coordinators lose records, which a power failure cannot do. */
+        void restore(SimBroker broker, Path copy) {
+            scenario.kill(broker);
+            scenario.cluster.oracle().onDirectoryReplaced(broker);
+            broker.restore(copy);
+            restartAfterALoss(broker);
+        }
+
+        void restartAfterALoss(SimBroker broker) {
             scenario.restart(broker);
             scenario.runFor(5 * SECOND_NS);
             Checks.assertTrue(scenario.cluster.hasDeclaredLoss());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.testing.TestSeed;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
@@ -18,24 +19,27 @@ final class FencingScenariosTest {
     private static final int RUNS =
             Integer.getInteger("tidemark.sim.runs", Boolean.getBoolean("tidemark.long") ? 40 : 2);
 
-    // One coordinator creates both producer ids. The power failure brings back the record of the first.
+    // One coordinator creates both producer ids. The restore brings back the record of the first.
     @Test
     @Setup(brokers = 1, replicationFactor = 1, minIsr = 1)
     void shouldContinueAfterAnIdHasExpiredAndItsReplacementIsLost(Scenario scenario) {
         FencingScenarios.Script script = new FencingScenarios.Script(scenario);
         SimBroker broker = scenario.cluster.broker(1);
         scenario.cluster.expiresIds = true;
-        script.flush(broker);
+        // The broker reads that setting at its start.
+        scenario.kill(broker);
+        scenario.restart(broker);
+        scenario.runFor(5 * SECOND_NS);
         List<SimProducer> producers = script.eachKind();
         producers.forEach(script::abortAndCommitNext);
         broker.writeBack();
+        Path copy = broker.backUp();
         scenario.runFor(5 * SECOND_NS);
         for (SimProducer producer : producers) {
             assertTrue(script.commits(producer, 3), producer.name);
         }
 
-        scenario.powerOff(broker);
-        scenario.restart(broker);
+        script.restore(broker, copy);
 
         for (SimProducer producer : producers) {
             assertTrue(script.commits(producer, 3), producer.name);
