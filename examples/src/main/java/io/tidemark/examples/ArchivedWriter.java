@@ -1,9 +1,9 @@
 package io.tidemark.examples;
 
-import io.tidemark.log.LogDurability;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogDurability;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.RemoteStatus;
 import java.nio.charset.StandardCharsets;

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Makes one call on a new platform thread, which the application does not interrupt. */
 final class HelperThread<T> {
+    /** What the thread runs. */
     interface Call<T> {
         @Nullable
         T run() throws IOException;

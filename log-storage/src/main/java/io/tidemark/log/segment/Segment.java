@@ -316,11 +316,6 @@ public final class Segment {
         return source != null;
     }
 
-    /** Whether the file is mapped, and an fsync covers what is stored into the mapping. */
-    boolean canFlushMapping() {
-        return !isCopied() && directory.fileSystem().flushesMappings();
-    }
-
     /** Records that a read from an offset will find its pages cached, which only a mapping could tell. */
     public void markLoaded(long offset) {
         if (source != null) {

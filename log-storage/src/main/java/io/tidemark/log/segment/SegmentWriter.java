@@ -42,6 +42,7 @@ public final class SegmentWriter {
      * @param extentMax bytes of the largest extent
      * @param reserve the reserve that is asked before blocks are written
      * @param owedBytes the space that the indexes of rolled segments will take
+     * @param flushesMappings whether an fsync covers what is stored into the mapping
      * @param storesAllSizes whether large batches use the mapping too, so that maintenance prepares their pages. That
      *     makes one writer faster but costs more CPU time, which a broker needs for its other logs.
      */
@@ -53,6 +54,7 @@ public final class SegmentWriter {
             int extentMax,
             DiskReserve reserve,
             LongSupplier owedBytes,
+            boolean flushesMappings,
             boolean storesAllSizes) {}
 
     /**
@@ -145,7 +147,7 @@ public final class SegmentWriter {
     public SegmentWriter(Segment segment, Settings settings) throws IOException {
         this.segment = segment;
         this.settings = settings;
-        canStore = !settings.reserve().isCopyOnWrite() && segment.canFlushMapping();
+        canStore = !settings.reserve().isCopyOnWrite() && !segment.isCopied() && settings.flushesMappings();
         pattern = new WritePattern(canStore);
         final int size = segment.size();
         capacity = Math.max(settings.segmentBytes(), size);

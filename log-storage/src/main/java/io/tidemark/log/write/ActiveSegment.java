@@ -200,6 +200,7 @@ public final class ActiveSegment {
                         settings.config().extentBytes(),
                         context.reserve(),
                         this::owedBytes,
+                        context.files().fileSystem().flushesMappings(),
                         context.isStandalone()));
     }
 

@@ -1,11 +1,11 @@
 package io.tidemark.backup.internal.store;
 
-import io.tidemark.log.LogDurability;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.Log;
 import io.tidemark.log.LogConfig;
+import io.tidemark.log.LogDurability;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.RemoteStatus;
 import io.tidemark.log.RemoteStoreException;
