@@ -133,9 +133,9 @@ final class BookKeeperCluster implements RunningCluster {
 
         private void append(int partition) throws InterruptedException {
             ByteBuffer entry = entries.get(partition);
-            byte[] bytes = Arrays.copyOf(entry.array(), entry.position());
+            byte[] bytes = new byte[entry.position()];
+            entry.flip().get(bytes).clear();
             int records = bytes.length / recordBytes;
-            entry.clear();
             freeEntries.acquire();
             var unused = ledgers.get(partition).appendAsync(bytes).whenComplete((entryId, failure) -> {
                 if (failure == null) {
