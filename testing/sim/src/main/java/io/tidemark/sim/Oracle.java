@@ -366,7 +366,7 @@ final class Oracle implements SimBroker.Listener {
                 leaderChanges++;
             }
             if (!before.leader().equals(next.leader()) && !isHandover(before, next) && !isTakeover(before, next)) {
-                if (next.controllerEpoch() != controllerEpoch) {
+                if (next.controllerEpoch() != controllerEpoch && !isResignation(model, before, next)) {
                     throw new SimViolation(
                             "C-01",
                             "a controller elected in a stale controller epoch: partition=" + model.partition
@@ -408,6 +408,18 @@ final class Oracle implements SimBroker.Listener {
                         .equals(before.isr().stream()
                                 .filter(member -> !member.equals(before.leader()))
                                 .toList());
+    }
+
+    /** Returns whether a leader whose log may be offline has elected another member (R7f). */
+    private boolean isResignation(PartitionModel model, SeenRecord before, SeenRecord next) {
+        int leader = before.leader().broker();
+        if (leader < 0 || next.controllerEpoch() != before.controllerEpoch()) {
+            return false;
+        }
+        Mirror mirror = mirror(leader, model.partition);
+        return mirror.threatened
+                || mirror.mayLackUnflushed
+                || cluster.broker(leader).hasDiskFailed();
     }
 
     /** Returns whether a follower may have replaced a leader that it could not reach (R13b). */

@@ -111,7 +111,7 @@ record Parameters(
                 pick(random, 3, 10, 25) * 1_000_000L,
                 pick(random, 1500, 5000, 30_000),
                 pick(random, 0, 0, 1, 50),
-                new SplittableRandom(seed ^ 0x5eed0007L).nextInt(4) == 0,
+                new SplittableRandom(seed ^ 0x5eed0007L).nextInt(4) % 2 == 0,
                 pick(new SplittableRandom(seed ^ 0x5eed0008L), 1000, 2000, 2000, 5000, 5000, 5000, 10_000, 60_000),
                 new SplittableRandom(seed ^ 0x5eed0009L).nextInt(4) != 1,
                 pick(new SplittableRandom(seed ^ 0x5eed000bL), 1, 1, 2, 3),
