@@ -252,7 +252,7 @@ abstract sealed class ClosedLog permits ClosedReplica, ClosedStandaloneLog {
         } catch (final IOException corruptMarker) {
             findings.problem("missing-files marker is corrupt: file=" + LogFile.MISSING.in(directory));
         }
-        final long size = StoreMetadata.sizeOf(fileSystem, directory);
+        final long size = MissingLogs.sizeOf(fileSystem, directory);
         if (size < closedSize) {
             findings.problem(MissingMarker.describe(directory, size, closedSize));
         }

@@ -73,7 +73,7 @@ final class ClosedReplica extends ClosedLog {
     LogSalvage newSalvage(Findings findings, DeferredFileCleanup cleanup, ArchiveFill archive) throws IOException {
         // The checkpoint of the start can lag, but not after a clean close.
         final boolean hasShrunk = fileSystem.exists(LogFile.MISSING.in(logDir.directory()))
-                || StoreMetadata.sizeOf(fileSystem, logDir.directory()) < closedSizeBytes();
+                || MissingLogs.sizeOf(fileSystem, logDir.directory()) < closedSizeBytes();
         // Consumers have seen the offsets below the high watermark, flushed or not.
         final LogEvidence evidence = evidence(0, store.offsets().highWatermark(partition), hasShrunk);
         final StoredOutcomes outcomes =

@@ -14,7 +14,6 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.Checkpointed;
-import io.tidemark.log.origin.LastSegment;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
 import io.tidemark.log.recovery.LogEvidence;
@@ -154,35 +153,14 @@ public final class StoreMetadata {
     }
 
     private List<TopicPartition> findOrphaned() throws IOException {
-        final Set<TopicPartition> lost = new LinkedHashSet<>();
         // A process crash loses neither directories nor unflushed data. A machine crash can, but is detected
         // separately. So is a restored snapshot of a broker, which may also lack a directory that was never flushed.
         final boolean isRestored = isBrokers() && copies.areFilesReplaced();
         final boolean isKilled = isMachineSame && unrecoveredAtStop == null && !hasMachineEnded && !isRestored;
-        // A log that the store removed keeps a renamed directory until no checkpoint refers to it.
-        final Set<String> movedAside = directories.movedAside();
-        for (final TopicPartition partition : isKilled ? offsets.checkpointed() : offsets.withRecords(!isBrokers())) {
-            final Path logDir = directories.directoryOf(partition);
-            final boolean isThere = fileSystem.isDirectory(logDir)
-                    || movedAside.contains(LogDirectories.movedName(partition))
-                    // Release 0.7 kept some longer names whole.
-                    || movedAside.contains(partition.toString());
-            if (!isThere || hasNoTopicId(logDir)) {
-                lost.add(partition);
-            }
-        }
-        // The clean shutdown marker never lists a log that the store deleted.
-        for (final String name : closedSizes.keySet()) {
-            final TopicPartition partition = LogDirectories.parse(name);
-            if (partition != null && !fileSystem.isDirectory(directory.resolve(name))) {
-                lost.add(partition);
-            }
-        }
-        return List.copyOf(lost);
-    }
-
-    private boolean hasNoTopicId(Path logDir) {
-        return fileSystem.isDirectory(logDir) && !fileSystem.exists(LogFile.PARTITION_METADATA.in(logDir));
+        return MissingLogs.among(
+                directories,
+                isKilled ? offsets.checkpointed() : offsets.withRecords(!isBrokers()),
+                closedSizes.keySet());
     }
 
     private static List<Path> directoriesIn(FileSystem fileSystem, Path directory) throws IOException {
@@ -392,7 +370,7 @@ public final class StoreMetadata {
     private void markShrunkLogs() {
         closedSizes.entrySet().removeIf(closed -> {
             final Path logDir = directory.resolve(closed.getKey());
-            final long sizeBytes = sizeOf(fileSystem, logDir);
+            final long sizeBytes = MissingLogs.sizeOf(fileSystem, logDir);
             final TopicPartition partition = LogDirectories.parse(closed.getKey());
             if (sizeBytes >= closed.getValue() || (partition != null && isForeign(partition))) {
                 return false;
@@ -407,17 +385,6 @@ public final class StoreMetadata {
         return fileSystem.exists(LogFile.MISSING.in(logDir));
     }
 
-    /** Bytes of a log's segments, {@code Long.MAX_VALUE} when its directory is gone or cannot be read. */
-    static long sizeOf(FileSystem fileSystem, Path logDir) {
-        try {
-            return fileSystem.exists(logDir)
-                    ? LastSegment.in(fileSystem, logDir).logBytes()
-                    : Long.MAX_VALUE;
-        } catch (final IOException e) {
-            return Long.MAX_VALUE;
-        }
-    }
-
     /**
      * Returns whether a log has to be read before it is used: it was not cleanly closed, or has lost files since.
      *
@@ -429,7 +396,7 @@ public final class StoreMetadata {
         return !isClean(partition)
                 || isRejected(logDir)
                 || isForeign(partition)
-                || (closedBytes > 0 && sizeOf(fileSystem, logDir) < closedBytes);
+                || (closedBytes > 0 && MissingLogs.sizeOf(fileSystem, logDir) < closedBytes);
     }
 
     private void begin(

@@ -82,7 +82,7 @@ public final class StoreSalvage {
             long totalBytes = 0;
             for (final TopicPartition partition : existing) {
                 totalBytes +=
-                        isChosen(partition) ? StoreMetadata.sizeOf(fileSystem, directories.directoryOf(partition)) : 0;
+                        isChosen(partition) ? MissingLogs.sizeOf(fileSystem, directories.directoryOf(partition)) : 0;
             }
             final Findings findings = new Findings(progress, totalBytes);
             final StoreFiles files = new StoreFiles(fileSystem, directory, (file, problem) -> {

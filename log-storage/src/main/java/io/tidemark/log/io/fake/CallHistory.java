@@ -8,6 +8,10 @@ import java.util.Map;
 
 /** Counts the calls to a file system by their kind, and lists them on request. Guarded by its owner. */
 final class CallHistory<K> {
+    long writtenBytes;
+    long readBytes;
+    long rangeForces;
+
     private final Map<K, Long> counts = new HashMap<>();
     private final List<String> trace = new ArrayList<>();
     private boolean isTracing;

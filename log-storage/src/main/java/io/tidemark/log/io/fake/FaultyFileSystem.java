@@ -79,9 +79,6 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
     private boolean isSparing;
     private int partBytesMax = Integer.MAX_VALUE;
     private String bootId = "boot-1";
-    private long writtenBytes;
-    private long readBytes;
-    private long rangeForces;
     private long calls;
     private long crashAt = Long.MAX_VALUE;
 
@@ -176,11 +173,7 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
 
     /** Drops the pages that failed fsyncs have left unwritten, as the kernel may at any time. */
     public synchronized void dropUnwrittenPages() throws IOException {
-        for (final Path path : failedFiles) {
-            if (exists(path) && !isDirectory(path)) {
-                image.file(path).dropCleanPages();
-            }
-        }
+        image.dropCleanPages(failedFiles);
     }
 
     /** Fails every call from the nth next mutating call on. */
@@ -194,17 +187,17 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
 
     /** Returns how many successful calls of the kind {@link Call#FORCE} flushed only a range. */
     public synchronized long rangeForces() {
-        return rangeForces;
+        return history.rangeForces;
     }
 
     /** Excludes writes through mappings. */
     public synchronized long writtenBytes() {
-        return writtenBytes;
+        return history.writtenBytes;
     }
 
     /** Excludes reads through mappings. */
     public synchronized long readBytes() {
-        return readBytes;
+        return history.readBytes;
     }
 
     /** Returns the number of mutating calls so far. */
@@ -539,7 +532,7 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
             enter(Call.READ, path);
             final int n = WholeTransfer.run(this::readSome, target, position);
             synchronized (FaultyFileSystem.this) {
-                readBytes += n;
+                history.readBytes += n;
             }
             return n;
         }
@@ -576,7 +569,7 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
             }
             final int bytes = source.remaining();
             synchronized (FaultyFileSystem.this) {
-                writtenBytes += bytes;
+                history.writtenBytes += bytes;
                 usableBytes = Math.max(0, usableBytes - bytes);
             }
             WholeTransfer.run(this::writeSome, source, position);
@@ -636,7 +629,7 @@ public final class FaultyFileSystem extends ForwardingFileSystem {
             }
             enterForce();
             synchronized (FaultyFileSystem.this) {
-                rangeForces++;
+                history.rangeForces++;
                 node.forcedRange(FileContent.all(file, path), length);
             }
         }

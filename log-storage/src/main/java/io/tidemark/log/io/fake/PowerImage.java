@@ -356,6 +356,15 @@ final class PowerImage {
                 : null;
     }
 
+    void dropCleanPages(List<Path> paths) throws IOException {
+        for (final Path path : paths) {
+            final FileNode node = real.exists(path) ? file(path) : null;
+            if (node != null) {
+                node.dropCleanPages();
+            }
+        }
+    }
+
     FileNode created(Path path) throws IOException {
         final DirectoryNode parent = parentOf(path);
         final FileNode node = new FileNode(real, journal, path, new byte[0]);
