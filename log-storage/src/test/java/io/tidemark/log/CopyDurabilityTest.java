@@ -117,7 +117,7 @@ class CopyDurabilityTest {
         }
         fsynced.clear();
         try (LogStore store = open(directory)) {
-            opener.apply(store);
+            assertEquals(10, opener.apply(store).flushedOffset());
             assertTrue(fsynced.stream().noneMatch(path -> path.toString().endsWith(".log")), fsynced::toString);
         }
     }

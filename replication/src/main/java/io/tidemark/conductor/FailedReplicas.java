@@ -49,7 +49,7 @@ final class FailedReplicas {
     private static final class Recovery {
         private boolean isBroken;
         private boolean isWriting;
-        /** Allows one handover for each attempt to reopen, so that two broken replicas do not keep electing each other. */
+        /** Allows one handover for each attempt to reopen, or two broken replicas would keep electing each other. */
         private boolean hasHandedOver;
 
         private long writeNs;
@@ -116,8 +116,8 @@ final class FailedReplicas {
     }
 
     /**
-     * The successor's log may have failed too, as on shared storage (R7f). With marks, the third of three such replicas would
-     * remain the only member, and if its disk never recovered, the two complete logs would need an unclean election.
+     * The successor's log may have failed too, as on shared storage (R7f). With marks, the last of three such replicas
+     * would remain the only member. If its disk never recovered, the two complete logs would need an unclean election.
      */
     private Optional<PartitionState> handOver(PartitionState state) {
         if (!state.leader().equals(roles.self())) {

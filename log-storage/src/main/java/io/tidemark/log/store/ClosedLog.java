@@ -124,7 +124,9 @@ abstract sealed class ClosedLog permits ClosedReplica, ClosedStandaloneLog {
 
     /** The marker is missing if the disk has rejected it too. */
     final boolean hasFailed() {
-        return store.hasFailed(partition) || FailureMarker.exists(logDir);
+        return store.hasFailedInRun(partition)
+                || store.state().failedLogs().contains(partition.toString())
+                || FailureMarker.exists(logDir);
     }
 
     final boolean mayBeReplaced() {

@@ -49,6 +49,11 @@ final class MissingLogs {
         return fileSystem.isDirectory(logDir) && !fileSystem.exists(LogFile.PARTITION_METADATA.in(logDir));
     }
 
+    /** Whether a log is marked as smaller than when it was closed. */
+    static boolean isRejected(FileSystem fileSystem, Path logDir) {
+        return fileSystem.exists(LogFile.MISSING.in(logDir));
+    }
+
     /** Bytes of a log's segments, {@code Long.MAX_VALUE} when its directory is gone or cannot be read. */
     static long sizeOf(FileSystem fileSystem, Path logDir) {
         try {

@@ -12,7 +12,6 @@ import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.NoSpaceException;
-import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.origin.Checkpointed;
 import io.tidemark.log.origin.LogOrigin;
 import io.tidemark.log.recovery.LastStop;
@@ -377,12 +376,8 @@ public final class StoreMetadata {
             }
             MissingMarker.reject(fileSystem, logDir, sizeBytes, closed.getValue());
             // From here on only the marker counts. A dry run or a full disk leaves none.
-            return isRejected(logDir);
+            return MissingLogs.isRejected(fileSystem, logDir);
         });
-    }
-
-    private boolean isRejected(Path logDir) {
-        return fileSystem.exists(LogFile.MISSING.in(logDir));
     }
 
     /**
@@ -394,7 +389,7 @@ public final class StoreMetadata {
         final Path logDir = directories.directoryOf(partition);
         final long closedBytes = closedSizeBytes(partition);
         return !isClean(partition)
-                || isRejected(logDir)
+                || MissingLogs.isRejected(fileSystem, logDir)
                 || isForeign(partition)
                 || (closedBytes > 0 && MissingLogs.sizeOf(fileSystem, logDir) < closedBytes);
     }
@@ -599,11 +594,6 @@ public final class StoreMetadata {
     /** Whether this process has had the log open, and has closed it after a failure of its disk. */
     synchronized boolean hasFailedInRun(TopicPartition partition) {
         return failedEnds.containsKey(partition);
-    }
-
-    /** Whether the log has not been opened since it failed, as far as that is known without its marker. */
-    synchronized boolean hasFailed(TopicPartition partition) {
-        return hasFailedInRun(partition) || state.failedLogs().contains(partition.toString());
     }
 
     /** Undoes {@link #recordFailedWrite}, unless the log may also lack flushed records. */

@@ -8,7 +8,7 @@ import java.util.ArrayDeque;
  * batch, which sends more. Owned by the progress stage.
  *
  * <p>One reply of a new leader can cause hundreds of truncations. They are sent one at a time, so that they leave the
- * disk to the fsyncs for which acknowledgements wait, and so that a batch that changes many roles waits for at most one.
+ * disk to the fsyncs for which acknowledgements wait. A batch that changes many roles also waits for at most one.
  */
 public final class SyncRequests {
     private final SyncQueue queue;

@@ -121,14 +121,13 @@ final class SimBroker {
 
         final BrokerAgents broker;
         final SilentObserver observer = new SilentObserver();
+        final SimFlushes flushes = new SimFlushes(this, () -> parkCurrent(MAINTENANCE_PARK_NS));
         private final List<SimAgent> laneAgents = new ArrayList<>();
         private @Nullable SimAgent conductorAgent;
         private @Nullable SimAgent maintenanceAgent;
-        private final List<SimAgent> syncAgents = new ArrayList<>();
         private final int failuresBefore = disk.failures();
         private int failuresSeen = failuresBefore;
         private boolean isClosing;
-        private long forcesStalledUntilNs = world.scheduler().nowNs();
 
         private BrokerProcess(BrokerConfig config) {
             super(cluster.world(), SimBroker.this.machine, "b" + id + "#" + ++starts);
@@ -166,8 +165,7 @@ final class SimBroker {
             broker.maintenance().wakeUp(maintenance::wake);
             maintenanceAgent = maintenance;
             maintenance.start();
-            SimFlushes.start(this, broker.store(), () -> parkCurrent(MAINTENANCE_PARK_NS))
-                    .ifPresent(syncAgents::add);
+            flushes.attach(broker.store());
             SimLoader.startIfCold(this, disk);
             for (int number = broker.lanes().size() - 1; number >= 0; number--) {
                 startLane(broker.lanes().get(number));
@@ -179,10 +177,7 @@ final class SimBroker {
         }
 
         private void startLane(LaneAgent agent) {
-            SimFlushes.startSync(this, agent.sync(), () -> parkCurrent(MAINTENANCE_PARK_NS), sync -> {
-                syncAgents.add(sync);
-                sync.stall(forcesStalledUntilNs - world.scheduler().nowNs());
-            });
+            flushes.attach(agent.sync());
             LaneIdle idle = new LaneIdle(agent);
             SimAgent lane = add(agent, () -> idle.idle(0));
             laneAgents.add(lane);
@@ -202,17 +197,6 @@ final class SimBroker {
 
         void stallLanes(long forNs) {
             laneAgents.forEach(lane -> lane.stall(forNs));
-        }
-
-        void stallForces(long forNs) {
-            forcesStalledUntilNs = world.scheduler().nowNs() + forNs;
-            syncAgents.forEach(sync -> sync.stall(forNs));
-        }
-
-        /** Stalls only the sync agent that is woken first. */
-        void stallFirstSyncAgent(long forNs) {
-            Object first = broker.lanes().get(0).sync().agents().get(0);
-            syncAgents.stream().filter(sync -> sync.agent == first).forEach(sync -> sync.stall(forNs));
         }
 
         /** Ends a lane without notifying the conductor. */
@@ -275,7 +259,7 @@ final class SimBroker {
             if (disk.hasCrashed()) {
                 return;
             }
-            if (laneAgents.contains(agent) || syncAgents.contains(agent)) {
+            if (laneAgents.contains(agent) || flushes.contains(agent)) {
                 broker.conductor().laneFailed(thrown);
             } else if (agent == conductorAgent) {
                 broker.conductor().fail("the conductor has failed: " + thrown, thrown);
@@ -288,7 +272,7 @@ final class SimBroker {
         private void stopAgents() {
             broker.lanes().forEach(lane -> lane.proxy().stop());
             laneAgents.forEach(this::stop);
-            syncAgents.forEach(this::stop);
+            flushes.stop();
             stop(conductorAgent);
             stop(maintenanceAgent);
         }

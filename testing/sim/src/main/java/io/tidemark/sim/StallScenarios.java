@@ -10,7 +10,7 @@ final class StallScenarios {
     void shouldResignWhenAnFsyncStalls(Scenario scenario) {
         SimBroker a = scenario.leader();
         scenario.commit(3);
-        scenario.process(a).stallForces(60 * Scenario.SECOND_NS);
+        scenario.process(a).flushes.stall(60 * Scenario.SECOND_NS);
         scenario.commit(1);
         assertTrue(scenario.leader() != a, "it was acknowledged without an fsync");
         assertEquals(1, scenario.process(a).broker.counters().get("lane.stalls"));
@@ -23,7 +23,7 @@ final class StallScenarios {
         SimBroker a = scenario.leader();
         scenario.commit(3);
         scenario.runFor(Scenario.SECOND_NS);
-        scenario.process(a).stallFirstSyncAgent(60 * Scenario.SECOND_NS);
+        scenario.process(a).flushes.stallFirst(scenario.process(a).broker.lanes().get(0).sync(), 60 * Scenario.SECOND_NS);
         for (int i = 0; i < 25; i++) {
             scenario.cluster.oracle().models().keySet().forEach(scenario.client::sendTo);
             scenario.runFor(Scenario.SECOND_NS / 5);

@@ -108,7 +108,7 @@ final class DeadLetterTopic {
 
     /**
      * Up to release 0.9, a listener gave this topic the durability of its own. The size limit tells it from a topic of
-     * the user's, which keeps its durability. So does one that the listener may not alter, as it cannot have created it.
+     * the user's, which keeps its durability. So does one that the listener may not alter, and so has not created.
      */
     private void ensureFsynced(TopicDescription topic) {
         if (isFsynced(topic)
