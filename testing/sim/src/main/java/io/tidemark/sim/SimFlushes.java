@@ -55,7 +55,8 @@ final class SimFlushes {
 
     private long lateNs() {
         SimWorld world = process.world;
-        boolean isLate = world.parameters().latencyTailPermille() > 0 && world.random().nextInt(8) == 0;
+        boolean isLate =
+                world.parameters().latencyTailPermille() > 0 && world.random().nextInt(8) == 0;
         return isLate ? world.random().nextLong(LATE_MAX_NS) : 0;
     }
 

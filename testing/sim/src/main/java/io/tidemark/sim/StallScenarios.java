@@ -23,7 +23,9 @@ final class StallScenarios {
         SimBroker a = scenario.leader();
         scenario.commit(3);
         scenario.runFor(Scenario.SECOND_NS);
-        scenario.process(a).flushes.stallFirst(scenario.process(a).broker.lanes().get(0).sync(), 60 * Scenario.SECOND_NS);
+        scenario.process(a)
+                .flushes
+                .stallFirst(scenario.process(a).broker.lanes().get(0).sync(), 60 * Scenario.SECOND_NS);
         for (int i = 0; i < 25; i++) {
             scenario.cluster.oracle().models().keySet().forEach(scenario.client::sendTo);
             scenario.runFor(Scenario.SECOND_NS / 5);

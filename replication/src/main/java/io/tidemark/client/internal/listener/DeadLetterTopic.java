@@ -112,7 +112,7 @@ final class DeadLetterTopic {
      */
     private void ensureFsynced(TopicDescription topic) {
         if (isFsynced(topic)
-                || !SETTINGS.get(SIZE_LIMIT).equals(topic.settings().get(SIZE_LIMIT))) {
+                || !Objects.equals(SETTINGS.get(SIZE_LIMIT), topic.settings().get(SIZE_LIMIT))) {
             return;
         }
         try {
