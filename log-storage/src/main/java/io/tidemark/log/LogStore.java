@@ -580,8 +580,8 @@ public final class LogStore implements AutoCloseable {
 
     /**
      * Changes the settings of an open log. Has no effect if it is not open. Sizes apply from the next segment. The
-     * index settings and {@code timestampDifferenceMax} keep the values that the log was opened with,
-     * and so does the size limit for appended batches.
+     * index settings, {@code durability} and {@code timestampDifferenceMax} keep the values that the log was opened
+     * with, and so does the size limit for appended batches.
      *
      * <p>A {@linkplain LogConfig stored setting} changes only if the configuration sets it, and the call then blocks
      * until it is durable. For a log from {@link #openReplica}, all settings apply as given, without blocking.

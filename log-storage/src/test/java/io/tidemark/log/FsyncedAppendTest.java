@@ -79,6 +79,20 @@ class FsyncedAppendTest {
     }
 
     @Test
+    void shouldKeepThePageCacheModeWhenOnlyTheRetentionIsChanged() {
+        store = LogStore.open(
+                root.resolve("data"), LogStoreConfig.defaults(), disk, time.epochClock(), time.nanoClock());
+        try (LogStore logs = store) {
+            final Log log = logs.openShared(
+                    "t",
+                    LogConfig.builder().durability(LogDurability.PAGE_CACHE).build());
+            logs.reconfigure(
+                    log.partition(), LogConfig.builder().retentionBytes(1 << 30).build());
+            assertEquals(LogDurability.PAGE_CACHE, log.config().durability());
+        }
+    }
+
+    @Test
     void shouldKeepEveryKindOfAppendThroughAPowerFailureWithOneFsyncEach() throws Exception {
         try (Log log = open(disk)) {
             log.append(VALUE);

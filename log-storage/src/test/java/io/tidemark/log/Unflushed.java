@@ -2,7 +2,7 @@ package io.tidemark.log;
 
 import java.nio.file.Path;
 
-/** The settings for tests that decide themselves when a log is flushed, or that append too much to fsync each record. */
+/** The settings for tests that decide when a log is flushed, or that append too much to fsync each record. */
 public final class Unflushed {
     public static final LogConfig CONFIG = builder().build();
 

@@ -509,6 +509,7 @@ final class BrokerLifecycle {
         AgentErrors syncErrors = errorsOf("the lane");
         syncThreads.add(new SyncThreads(
                 agent.sync(),
+                config.lanes(),
                 (index, sync, parking) -> AgentThread.start(
                         index == 0 ? name : name + "-" + index, sync, parking, heap::hasRoom, syncErrors),
                 disk,

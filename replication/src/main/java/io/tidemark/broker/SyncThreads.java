@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * start no thread. The others start when their agents are woken, and end when they have been idle. Thread-safe.
  */
 final class SyncThreads {
+    private static final int THREADS_MIN = 4;
     private static final long IDLE_NS = TimeUnit.SECONDS.toNanos(5);
     private static final long RING_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long DESCRIPTOR_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -38,16 +39,20 @@ final class SyncThreads {
     private volatile long nextStartNs;
     private volatile boolean isStopped;
 
-    SyncThreads(SyncQueue queue, Starter starter, DiskCalls disk, NanoClock clock) {
+    /**
+     * The lanes divide the agents' number among them. A disk that serves fsyncs in turn delays each by all the others,
+     * and with 64 of 100 ms, the watchdog would take that for a hang.
+     */
+    SyncThreads(SyncQueue queue, int lanes, Starter starter, DiskCalls disk, NanoClock clock) {
         this.starter = starter;
         this.disk = disk;
         this.clock = clock;
         nextStartNs = clock.nanoTime();
-        slots = IntStream.range(0, queue.agents().size())
+        slots = IntStream.range(0, Math.max(THREADS_MIN, queue.agents().size() / lanes))
                 .mapToObj(number -> new Slot(number, queue.agents().get(number)))
                 .toList();
         slots.get(0).start();
-        queue.wakeUp(number -> slots.get(number).wake());
+        queue.wakeUp(number -> number < slots.size() && slots.get(number).wake());
     }
 
     /** Ends all threads after their current requests, and joins them. Call this after the lane has stopped. */

@@ -110,6 +110,10 @@ final class FailedReplicas {
         if (fault != null && faults.mustMark(fault, partition)) {
             return Optional.of(state.withLostReplica(roles.brokerId()));
         }
+        if (isLedByAnother(state) && state.isr().contains(roles.self())) {
+            // In a new epoch, the leader would wait for this follower until its lag limit, and commit nothing.
+            return Optional.of(state.withoutFollower(roles.self()));
+        }
         Optional<PartitionState> handedOver = recovery.hasHandedOver ? Optional.empty() : handOver(state);
         return handedOver.or(
                 () -> roles.needsEpoch(partition.id()) ? Optional.of(state.withNextEpoch()) : Optional.empty());

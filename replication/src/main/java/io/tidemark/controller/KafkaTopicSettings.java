@@ -59,7 +59,7 @@ public final class KafkaTopicSettings {
      * every acknowledgement waits for an fsync. A count that no segment can hold chooses nothing, and neither does a
      * reset: tools copy Kafka's default, or reset every key that they do not manage, without anybody's decision.
      */
-    private static boolean asksForFsync(String flushMessages) {
+    public static boolean asksForFsync(String flushMessages) {
         return !flushMessages.isEmpty() && Long.parseLong(flushMessages) < Integer.MAX_VALUE;
     }
 }

@@ -95,7 +95,7 @@ final class TopicRequestHandler {
         GroupsReplication before = groups;
         groups = Stream.concat(
                         topics.values().stream(), inFlight.values().stream().map(TopicChange::topic))
-                .filter(topic -> topic.durabilityInEffect().requiresFsync() && !topic.isInternal())
+                .filter(TopicState::raisesGroupsTopic)
                 .map(topic -> GroupsReplication.of(
                         topic,
                         statesOf(

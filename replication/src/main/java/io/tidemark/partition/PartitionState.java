@@ -5,6 +5,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * The replicas, leader and ISR of a partition, changed only by conditional writes. Immutable.
@@ -203,6 +204,15 @@ public record PartitionState(
     /** Bumps the leader epoch, which invalidates all earlier fetches. */
     public PartitionState withNextEpoch() {
         return withLeader(leader, isr, elr);
+    }
+
+    /** Like {@link #withNextEpoch}, and takes a follower out of the ISR as its leader would (R8). */
+    public PartitionState withoutFollower(Replica follower) {
+        List<Replica> others =
+                isr.stream().filter(member -> !member.equals(follower)).toList();
+        List<Replica> eligible =
+                Stream.concat(elr.stream(), Stream.of(follower)).toList();
+        return withLeader(leader, others, others.size() < effectiveMinIsr() ? eligible : List.of());
     }
 
     /**

@@ -59,6 +59,13 @@ class GroupsReplicationTest {
     }
 
     @Test
+    void shouldNotRaiseTheMinIsrForARetryTopic() {
+        done(new CreateGroupsTopic(1));
+        done(TopicRequests.create(RETRIES, 1, 3, 2, Durability.FSYNCED));
+        assertGroups(3, 1);
+    }
+
+    @Test
     void shouldCreateTheGroupsTopicWithTheRaisedMinIsr() {
         done(TopicRequests.create("t", 1, 3, 2, Durability.FSYNCED));
         done(new CreateGroupsTopic(1));
@@ -131,7 +138,7 @@ class GroupsReplicationTest {
         core.start(image.build());
         settle();
 
-        assertGroups(Durability.FSYNCING, 3, 2);
+        assertGroups(Durability.FSYNCING, 3, 1);
         assertEquals(Durability.FSYNCING, stateOf(retries, 0).durability());
         assertEquals(Durability.REPLICATED, stateOf(plain, 0).durability());
     }

@@ -145,6 +145,19 @@ class ZeroTimeoutTest {
         KafkaFixture.await("the follower", () -> deleteRecords("pair", 0).errorCode() == Errors.NONE.code());
     }
 
+    // With acks ALL, the request would time out.
+    @Test
+    void shouldNotTakeKafkasUnlimitedFlushMessagesForAcksAll() {
+        CreatableTopic topic = topic("copied", 2, 1);
+        topic.configs().add(new CreatableTopicConfig().setName("flush.messages").setValue("" + Long.MAX_VALUE));
+        assertError(Errors.NONE, create(topic, 60_000));
+        assertError(Errors.NONE, send(socket, produce("copied", batch("a"))).errorCode());
+        assertError(
+                Errors.NONE,
+                send(socket, produce("copied", batch("b")).setAcks((short) 1).setTimeoutMs(0))
+                        .errorCode());
+    }
+
     @Test
     void shouldWaitForTheFsyncOfALeaderWithoutFollowers() {
         CreatableTopic topic = topic("durable", 2);

@@ -68,8 +68,7 @@ class ClusterCommandsTest {
         CommandRun described = on("topic", "describe", "orders");
         assertEquals(5, described.outLines().size(), described.describe());
         assertTrue(described.outLines().get(4).endsWith("fewer than 3 replicas, and grows as brokers join"));
-        assertTrue(
-                described.outLines().get(0).matches("topic=orders topicId=\\S{36} partitions=2 durability=FSYNCED"));
+        assertTrue(described.outLines().get(0).matches("topic=orders topicId=\\S{36} partitions=2 durability=FSYNCED"));
         assertTrue(described.outLines().get(2).matches(" +0 +1 +\\d+ +1 +- +1 +\\d+"), described.describe());
         CommandRun json = on("topic", "describe", "orders", "--json");
         assertTrue(json.out().contains("{\"partition\":0,\"leader\":1,"), json.describe());

@@ -272,12 +272,14 @@ final class TailScan {
         if (evidence.lastStop() != LastStop.PROCESS_ENDED) {
             return evidence.isImported() && hasDataAfter(number);
         }
-        // After a failed fsync, the kernel may have dropped any unflushed page, as in a power failure.
-        if (evidence.hasFailed() && !evidence.isImported()) {
-            return false;
-        }
+        // After a failed fsync, the kernel may have dropped any unflushed page. That does not shorten a file.
         if (hasDataAfter(number)) {
-            return evidence.isImported() || !scanner.isZeroFrom(position);
+            final boolean isShortened =
+                    scanner.defect() == BatchDefect.SHORT_HEADER || scanner.defect() == BatchDefect.BAD_LENGTH;
+            return evidence.isImported() || (!scanner.isZeroFrom(position) && (isShortened || !evidence.hasFailed()));
+        }
+        if (evidence.hasFailed()) {
+            return false;
         }
         final BatchSearch search = new BatchSearch(file, found.get(number).size);
         return !search.isUnfinishedAppend(position, endOffset) && search.hasBatchFrom(position, endOffset);

@@ -83,6 +83,7 @@ public final class LogSettings {
         final LogConfig before = config;
         retentionRules = rulesOf(next);
         config = next.toBuilder()
+                .durability(before.durability())
                 .indexBytes(before.indexBytes())
                 .indexIntervalBytes(before.indexIntervalBytes())
                 .timestampDifferenceMax(before.timestampDifferenceMax())

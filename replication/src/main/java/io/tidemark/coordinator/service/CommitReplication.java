@@ -35,9 +35,7 @@ final class CommitReplication {
     private static @Nullable String shortfall(List<GroupOffset> offsets, PartitionState own, ClusterImage image) {
         for (GroupOffset offset : offsets) {
             TopicState topic = image.topic(offset.topicId()).orElse(null);
-            if (topic == null
-                    || topic.isInternal()
-                    || !topic.durabilityInEffect().requiresFsync()) {
+            if (topic == null || !topic.raisesGroupsTopic()) {
                 continue;
             }
             int replicas = replicas(topic, offset.partition(), image);

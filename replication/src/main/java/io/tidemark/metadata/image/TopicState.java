@@ -152,6 +152,14 @@ public record TopicState(
         return isAlwaysFsynced() ? Durability.FSYNCED : durability;
     }
 
+    /**
+     * Returns whether the groups topic must keep as many copies of this topic's offsets. A retry topic does not count:
+     * its default min ISR of 2 would stop the groups of two brokers whose operator has chosen 1 for every other topic.
+     */
+    public boolean raisesGroupsTopic() {
+        return durability.requiresFsync() && !isAlwaysFsynced();
+    }
+
     /** Returns whether this is the topic that stores consumer groups. */
     public boolean isInternal() {
         return topicId.getMostSignificantBits() == GroupsTopic.ID_HIGH;

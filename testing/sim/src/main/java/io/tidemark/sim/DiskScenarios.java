@@ -46,6 +46,20 @@ final class DiskScenarios {
         assertTrue(!scenario.record().isLossy());
     }
 
+    // R7f: a follower's fsyncs keep failing, and its report of that does not reach the leader.
+    @Setup(fsynced = true)
+    void shouldCommitAtOnceWithoutAFollowerWhoseFsyncsFail(Scenario scenario) {
+        SimBroker leader = scenario.leader();
+        SimBroker follower = scenario.replica(0, leader, scenario.controller());
+        scenario.commit(5);
+        scenario.runFor(Scenario.SECOND_NS);
+        failEveryFsync(scenario, follower);
+        scenario.cluster.network().cut(follower.machine.host, leader.machine.host);
+        History.Sent sent = scenario.send(1)[0];
+        scenario.runFor(Scenario.SECOND_NS);
+        Scenario.demand("L-02", sent.outcome == History.Outcome.OK, "it needs no timeout: " + scenario.record());
+    }
+
     // R7f, D-05: the only replica writes its unflushed records again, so that they survive a later power failure.
     @Setup(brokers = 1, replicationFactor = 1, minIsr = 1, fsynced = true)
     void shouldContinueAloneAfterAFailedFsync(Scenario scenario) {

@@ -61,7 +61,8 @@ final class RecordRules {
                 || before.target().stream().anyMatch(broker -> !next.isHolder(broker));
         // So does a change of durability, because earlier fetches do not imply an fsync.
         boolean isOtherRule = !next.durability().equals(before.durability()) && !next.fsynced();
-        boolean isOtherTerm = leaderChanged || isTakenOut || isOtherRule || before.isSameInNextEpoch(next);
+        boolean isOtherTerm =
+                leaderChanged || isTakenOut || isOtherRule || before.isSameInNextEpoch(next) || before.isLeftIn(next);
         if (isOtherTerm != (next.leaderEpoch() > before.leaderEpoch())) {
             throw new SimViolation("I-05", "leader and epoch do not change together: " + where);
         }

@@ -102,6 +102,15 @@ record SeenRecord(
                 && next.minIsr == minIsr;
     }
 
+    /** Returns whether a follower may have left the ISR by its own write, which starts an epoch (R7f). */
+    boolean isLeftIn(SeenRecord next) {
+        return next.leaderEpoch == leaderEpoch + 1
+                && next.leader.equals(leader)
+                && next.isr.size() == isr.size() - 1
+                && isr.containsAll(next.isr)
+                && next.assignment.equals(assignment);
+    }
+
     /** Returns whether a late broker or an operator has planned the partition again (R41). */
     boolean isAmendedIn(SeenRecord next) {
         return (isHeld || isr.isEmpty())

@@ -2,6 +2,7 @@ package io.tidemark.kafka.records;
 
 import static io.tidemark.kafka.call.PartitionRequests.UNSET;
 
+import io.tidemark.controller.KafkaTopicSettings;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.GatheredReply;
@@ -327,7 +328,8 @@ public final class ProduceHandler implements ApiHandler<ProduceRequestData> {
                     && broker.image()
                             .topic(id.topicId())
                             .filter(topic -> topic.durability().requiresFsync()
-                                    && topic.config().asSet().containsKey(TopicConfig.FLUSH_MESSAGES))
+                                    && KafkaTopicSettings.asksForFsync(
+                                            topic.config().asSet().getOrDefault(TopicConfig.FLUSH_MESSAGES, "")))
                             .isPresent();
             return needsFsync ? -1 : (byte) request.acks();
         }
