@@ -31,8 +31,7 @@ final class Rows {
             "cloud-bulk-12-kafka",
             "produce-tcp-100",
             "fsynced-throughput",
-            "latency-jraft-p50",
-            "failover-zookeeper-first");
+            "latency-jraft-p50");
 
     private final List<Row> rows = new ArrayList<>();
     private String section = "";
