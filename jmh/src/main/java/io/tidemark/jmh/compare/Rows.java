@@ -27,11 +27,8 @@ final class Rows {
     private static final List<Integer> VALUE_BYTES = List.of(100, 1024);
 
     /** The rows that the README repeats. They get three rounds with new JVMs, and their ratios have two digits. */
-    static final Set<String> IN_README = Set.of(
-            "cloud-bulk-12-kafka",
-            "produce-tcp-100",
-            "fsynced-throughput",
-            "latency-jraft-p50");
+    static final Set<String> IN_README =
+            Set.of("cloud-bulk-12-kafka", "produce-tcp-100", "fsynced-throughput", "latency-jraft-p50");
 
     private final List<Row> rows = new ArrayList<>();
     private String section = "";
