@@ -359,7 +359,7 @@ class ListenerLossTest {
         isHolding.join();
         awaitCommitted(4);
         await("the buffered copies", () -> metric("consumer.records.consumed") == 8);
-        losePower(RETRIES, 0);
+        loseCopies();
         await("the loss", () -> lostMetric() == 4);
         send("new", 4, 10);
         awaitCommitted(10);
@@ -402,7 +402,7 @@ class ListenerLossTest {
                 });
         isHolding.join();
         await("the buffered copies", () -> metric("listener.buffer.used.bytes") > large.length());
-        losePower(RETRIES, 0);
+        loseCopies();
         send("new", 3, 8);
         awaitCommitted(8);
         mayContinue.complete(true);
@@ -517,7 +517,7 @@ class ListenerLossTest {
         send("old", 0, 4);
         await("the other copies", () -> handled.size() == 2);
         awaitCommitted(4);
-        losePower(RETRIES, 0);
+        loseCopies();
         await("the loss", () -> lostMetric() == 4);
         send("new", 4, 10);
         awaitCommitted(10);
@@ -587,6 +587,15 @@ class ListenerLossTest {
         cluster.cutPower(brokers);
         cluster.loseRecords(topic, 0, fromOffset);
         IntStream.of(brokers).forEach(cluster::start);
+    }
+
+    /** A retry topic is fsynced. So once a checkpoint has counted the copies, their loss needs consent. */
+    private void loseCopies() throws IOException {
+        losePower(RETRIES, 0);
+        await("a leader of the retry topic", () -> {
+            client.admin().electUnclean(RETRIES);
+            return cluster.isAlive(cluster.state(RETRIES, 0).leader());
+        });
     }
 
     /** Each record has a batch of its own, and the offset in its value. */
