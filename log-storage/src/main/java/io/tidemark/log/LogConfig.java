@@ -28,11 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The settings file is corrupt, missing or an older copy. {@code retentionAge}, {@code retentionBytes} and
  *       {@code tombstoneRetention} are then unlimited until they are set again.
- *   <li>The log has no stored settings, and is a broker's replica.
- *   <li>The log has no stored settings, and shows a sign of compaction. The signs are a {@code tidemark.cleaner} file,
- *       an entry in Kafka's {@code cleaner-offset-checkpoint}, an offset without a record, and a batch with Kafka's
- *       delete horizon. To find the last two, the open reads all batch headers.
- *   <li>The log has no stored settings, is in a Kafka broker's data directory, and is opened without any setting.
+ *   <li>The log has no stored settings, and is a broker's replica or has a {@code tidemark.cleaner} file.
  * </ul>
  *
  * <p>The manual's page {@code docs/reference/log-settings.md} gives the meaning, default and range of each setting.
@@ -319,7 +315,10 @@ public record LogConfig(
             return this;
         }
 
-        /** Sets how long records are kept. */
+        /**
+         * Sets how long records are kept. By default, there is no limit. Passing {@link #FOREVER} differs from that in
+         * one way: the store's {@linkplain LogStoreConfig#bytesMax size limit} then deletes from this log last.
+         */
         public Builder retentionAge(Duration age) {
             this.retentionAge = age;
             return set("retentionAge");

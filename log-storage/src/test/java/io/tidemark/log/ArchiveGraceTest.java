@@ -159,7 +159,7 @@ class ArchiveGraceTest {
 
     @Test
     void shouldCopyWhatOrdinaryRetentionHasLeftAndSayWhatIsMissing() throws Exception {
-        final Log log = open(small(store));
+        final Log log = open(small(store).retentionAge(Duration.ofDays(7)));
         final Instant[] days = new Instant[11];
         for (int day = 0; day < days.length; day++) {
             time.pass(Duration.ofDays(1));

@@ -190,7 +190,7 @@ class CompactionTest {
     @Test
     void shouldKeepSegmentAgeThroughCompactionAndRestart() {
         disk.useClock(table.time.epochClock()::time);
-        table.config.cleanupPolicy(CleanupPolicy.COMPACT_AND_DELETE);
+        table.config.cleanupPolicy(CleanupPolicy.COMPACT_AND_DELETE).retentionAge(Duration.ofDays(7));
         open();
         table.append("old=1", "a=1");
         table.log.compact();

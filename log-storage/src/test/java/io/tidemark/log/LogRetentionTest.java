@@ -438,10 +438,10 @@ class LogRetentionTest {
         }
     }
 
-    // The defaults keep everything for a week, whatever its size.
+    // The defaults keep everything, whatever its age and size.
     @Test
-    void shouldKeepRecordsForAWeekUnlessToldOtherwise() {
-        assertEquals(Duration.ofDays(7), LogConfig.defaults().retentionAge());
+    void shouldKeepRecordsUnlessToldOtherwise() {
+        assertEquals(LogConfig.FOREVER, LogConfig.defaults().retentionAge());
         assertEquals(LogConfig.UNLIMITED, LogConfig.defaults().retentionBytes());
         assertEquals(LogConfig.UNLIMITED, LogStoreConfig.defaults().bytesMax());
         try (LogStore store = open()) {
@@ -451,10 +451,13 @@ class LogRetentionTest {
             appendMany(log, 100);
             store.maintain();
             log.releaseOwnership();
-            time.pass(Duration.ofDays(7).minusMillis(1));
+            time.pass(Duration.ofDays(3650).minusMillis(1));
+            store.maintain();
             store.maintain();
             assertEquals(0, log.logStartOffset());
-            time.pass(Duration.ofMillis(1));
+
+            store.changeRetention(log.partition(), Duration.ofDays(3650), LogConfig.UNLIMITED);
+            time.pass(Duration.ofMinutes(1));
             store.maintain();
             store.maintain();
             assertEquals(100, log.logStartOffset());

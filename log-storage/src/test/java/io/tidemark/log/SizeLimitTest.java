@@ -132,6 +132,40 @@ class SizeLimitTest {
     }
 
     @Test
+    void shouldSpareALogWithChosenUnlimitedRetentionFromTheFloodOfADefaultOne() {
+        openTable();
+        final Log ledger = open("ledger", unlimited());
+        append(ledger, 800, 1, VALUE);
+
+        flood(openOrders());
+
+        assertEquals(0, ledger.logStartOffset());
+        assertTrue(table.store.sizeBytes() <= LIMIT);
+    }
+
+    // The audit log's segments are younger than the oldest ones of the flood, and the oldest go first.
+    @Test
+    void shouldRankADefaultLogWithThoseThatHaveAnAge() {
+        openTable();
+        final Log orders = openOrders();
+        append(orders, 800, 1, VALUE);
+        maintainForAWhile();
+        final Log audit = open(
+                "audit",
+                Unflushed.builder()
+                        .retentionAge(Duration.ofDays(365))
+                        .segmentBytes(4096)
+                        .batchBytesMax(4096));
+        append(audit, 50, 1, VALUE);
+
+        append(orders, 500, 1, VALUE);
+        maintainForAWhile();
+
+        assertEquals(0, audit.logStartOffset());
+        assertTrue(orders.logStartOffset() > 0 && table.store.sizeBytes() <= LIMIT);
+    }
+
+    @Test
     void shouldTakeFromTheLargestUnlimitedTopic() {
         openTable();
         final Log ledger = open("ledger", unlimited());

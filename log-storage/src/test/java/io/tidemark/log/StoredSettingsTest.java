@@ -14,13 +14,16 @@ import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("windows")
@@ -70,7 +73,7 @@ class StoredSettingsTest {
         }
         assertEquals(0, warnings.count(directory.toString()));
 
-        final Duration week = Unflushed.CONFIG.retentionAge();
+        final Duration week = Duration.ofDays(7);
         Log.openSingleWriter(directory, Unflushed.builder().retentionAge(week).build())
                 .close();
         try (Log log = Log.open(directory)) {
@@ -90,7 +93,11 @@ class StoredSettingsTest {
         assertEquals(
                 Set.of("cleanupPolicy"),
                 set.toBuilder().segmentBytes(1 << 20).build().explicitSettings());
-        assertEquals(SettingsFile.valuesOf(ALL).keySet(), ALL.explicitSettings());
+        assertEquals(
+                SettingsFile.valuesOf(ALL).keySet().stream()
+                        .filter(SettingsFile::isSetting)
+                        .collect(Collectors.toSet()),
+                ALL.explicitSettings());
     }
 
     @Test
@@ -130,29 +137,21 @@ class StoredSettingsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"checkpoint", "gaps", "replica", "kafka", "broker"})
-    void shouldNotTrimADirectoryWithoutSettingsThatShowsASign(String sign) throws IOException {
+    @ValueSource(booleans = {false, true})
+    void shouldNotTrimAReplicaOrACompactedLogWithoutSettings(boolean isReplica) throws IOException {
         table.open(disk, DATA);
         table.append("a=1", "b=1", "b=2");
-        if (sign.equals("gaps")) {
-            table.log.compact();
-        } else if (sign.equals("replica")) {
+        if (isReplica) {
             table.store.replicas().saveReplicaMetadata(PARTITION, ID, "version=1\n");
         }
         table.close();
-        if (sign.equals("kafka")) {
-            SmallFile.replace(disk, DATA.resolve("cleaner-offset-checkpoint"), "0\n1\ntable 0 3\n");
-        } else if (sign.equals("broker")) {
-            final Path meta = DATA.resolve("meta.properties");
-            SmallFile.replace(disk, meta, SmallFile.read(disk, meta) + "cluster.id=c\nnode.id=1\n");
-        }
         deleteAsIfNeverStored();
-        if (!sign.equals("checkpoint")) {
+        if (isReplica) {
             disk.delete(FILE.resolveSibling(LogFile.CLEANER.text()));
         }
 
         for (int open = 1; open <= 2; open++) {
-            reopen(Unflushed.builder());
+            reopen(Unflushed.builder().retentionAge(Duration.ofDays(1)));
             assertEquals(0, startAfterAMonth());
             assertEquals(open, warnings.count("policy of the log is unknown", "table-0"));
         }
@@ -161,15 +160,71 @@ class StoredSettingsTest {
     }
 
     @Test
-    void shouldAnnounceDefaultsForAnOlderDirectoryWithoutSigns() throws IOException {
+    void shouldKeepTheRecordsOfADirectoryWithoutSettings() throws IOException {
+        writeTwoRecords();
+        deleteAsIfNeverStored();
+
+        assertEquals(CleanupPolicy.DELETE, reopen(Unflushed.builder()).config().cleanupPolicy());
+        assertEquals(0, startAfterAMonth());
+        assertEquals(0, warnings.count("table-0"));
+    }
+
+    // Release 0.9 writes no mark, and keeps one that it finds when it changes the age.
+    @ParameterizedTest
+    @CsvSource(textBlock = """
+            PT168H,    ,      false, 0
+            PT168H,    false, false, 0
+            PT168H,    true,  true,  2
+            PT169H,    ,      true,  2
+            PT24H,     false, true,  2
+            unlimited, ,      true,  0
+            unlimited, false, false, 0
+            """)
+    void shouldApplyAStoredAgeOnlyIfItWasChosen(String age, String mark, boolean isChosen, long start)
+            throws IOException {
+        writeTwoRecords();
+        storeAge(age, mark);
+
+        for (int open = 0; open < 2; open++) {
+            assertEquals(
+                    isChosen,
+                    reopen(Unflushed.builder()).config().explicitSettings().contains("retentionAge"));
+            assertEquals(start, startAfterAMonth());
+            // After a downgrade, 0.9 applies this value.
+            assertEquals(isChosen ? age : "unlimited", stored().get("retentionAge"));
+        }
+        assertEquals(isChosen || age.equals("unlimited") ? 0 : 1, warnings.count("table-0"));
+    }
+
+    @Test
+    void shouldKeepSevenDaysThatAnOpenHasPassed() throws IOException {
+        writeTwoRecords();
+        storeAge("PT168H", null);
+
+        reopen(Unflushed.builder().retentionAge(Duration.ofDays(7)));
+        reopen(Unflushed.builder().retentionBytes(1 << 30));
+
+        assertEquals(Duration.ofDays(7), reopen(Unflushed.builder()).config().retentionAge());
+        assertEquals(2, startAfterAMonth());
+    }
+
+    private void writeTwoRecords() {
         table.config.cleanupPolicy(CleanupPolicy.DELETE);
         table.open(disk, DATA);
         table.append("a=1", "a=2");
         table.close();
-        deleteAsIfNeverStored();
-        reopen(Unflushed.builder());
-        assertEquals(1, warnings.count("the defaults apply", "table-0"));
-        assertEquals(2, startAfterAMonth());
+    }
+
+    private Map<String, String> stored() throws IOException {
+        return SettingsFile.read(disk, FILE.getParent());
+    }
+
+    private void storeAge(String age, String mark) throws IOException {
+        final Map<String, String> values = stored();
+        final long generation = SettingsFile.takeGeneration(values);
+        values.put("retentionAge", age);
+        values.compute("retentionAgeChosen", (name, before) -> mark);
+        SettingsFile.write(disk, FILE.getParent(), values, generation);
     }
 
     @ParameterizedTest

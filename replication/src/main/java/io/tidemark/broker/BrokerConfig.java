@@ -332,6 +332,11 @@ public final class BrokerConfig {
         return BrokerSetting.RETENTION_AGE.get(values);
     }
 
+    /** Returns whether {@link #retentionAge} was set, even if to its default. */
+    public boolean isRetentionAgeSet() {
+        return isGiven(BrokerSetting.RETENTION_AGE);
+    }
+
     /** Returns the bytes per partition that size-based retention keeps at least. */
     public long retentionBytes() {
         return BrokerSetting.RETENTION_BYTES.get(values);
@@ -804,8 +809,9 @@ public final class BrokerConfig {
         }
 
         /**
-         * Sets how long records are retained. 0 or more, or {@link LogConfig#FOREVER}; default 7 days. Key: {@code
-         * retention.ms} (-1 for no limit).
+         * Sets how long records are retained. 0 or more; by default, there is no limit. If you pass {@link
+         * LogConfig#FOREVER}, {@link #dataBytesMax} also deletes from topics without a retention of their own last.
+         * Key: {@code retention.ms} (-1 for no limit).
          */
         public Builder retentionAge(Duration value) {
             return set(BrokerSetting.RETENTION_AGE, value);

@@ -123,7 +123,6 @@ final class BrokerLifecycle {
                 BrokerSetting.COORDINATION,
                 embedded.start(shared.isEmpty(), opened.replicas().life(), disk));
         String uri = shared.isPresent() ? config.coordination() : LocalMetadata.resolve(config, opened);
-        config = DefaultRetention.resolve(config, opened.replicas().life());
         recoverLogs(opened);
         Optional<EnsembleWaits> ensemble = embedded.member(uri).map(member -> new EnsembleWaits(config, member));
         ensemble.ifPresent(EnsembleWaits::quorumAtStart);

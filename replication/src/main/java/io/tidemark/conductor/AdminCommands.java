@@ -72,7 +72,8 @@ public final class AdminCommands {
                 AdminSettings.REPLICATION_FACTOR,
                 AdminSettings.MIN_ISR,
                 AdminSettings.DURABILITY,
-                AdminSettings.PLACEMENT);
+                AdminSettings.PLACEMENT,
+                AdminSettings.BY_USE);
         checkKeys(command, Stream.concat(layout, TopicConfig.NAMES.stream()).toArray(String[]::new));
         // An assignment implies both counts.
         boolean isAssigned = !command.targets().isEmpty();

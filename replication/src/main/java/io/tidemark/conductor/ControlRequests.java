@@ -5,7 +5,6 @@ import io.tidemark.conductor.cluster.StoredPartition;
 import io.tidemark.controller.AdminResult;
 import io.tidemark.controller.ControllerRequest;
 import io.tidemark.controller.CreateGroupsTopic;
-import io.tidemark.controller.CreateTopic;
 import io.tidemark.controller.TopicCreation;
 import io.tidemark.controller.TopicDefaults;
 import io.tidemark.coordination.EnsembleMember;
@@ -25,7 +24,6 @@ import io.tidemark.partition.Successors;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminReply;
-import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupCodec;
 import io.tidemark.wire.GroupReply;
@@ -118,7 +116,6 @@ final class ControlRequests {
     private final int brokerId;
     private final TopicDefaults topicDefaults;
     private final Host host;
-    private final RejectedTopics rejectedTopics = new RejectedTopics();
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
     private final MutableDirectBuffer buffer = Buffers.empty();
@@ -188,31 +185,7 @@ final class ControlRequests {
             host.throttle(command, result -> reply(connectionId, correlationId, result));
             return;
         }
-        boolean isCreation = command.operation() == AdminOperation.CREATE_TOPIC.code();
-        if (isCreation && command.settings().containsKey(AdminSettings.REJECTED)) {
-            reply(connectionId, correlationId, onCreationRejected(command.topic()));
-        } else if (isCreation && command.settings().containsKey(AdminSettings.BY_USE)) {
-            AdminReply rejection = host.isController() ? rejectedTopics.rejectUse(command.topic()) : null;
-            if (rejection != null) {
-                reply(connectionId, correlationId, rejection);
-            } else {
-                submit(
-                        connectionId,
-                        correlationId,
-                        new AdminCommand(
-                                command.operation(), command.timeoutMs(), command.topic(), Map.of(), List.of()));
-            }
-        } else {
-            submit(connectionId, correlationId, command);
-        }
-    }
-
-    private AdminReply onCreationRejected(String topic) {
-        if (!host.isController()) {
-            return AdminCommands.toReply(null, brokerId);
-        }
-        rejectedTopics.add(topic);
-        return AdminReply.of(ErrorCode.NO_CHANGE, "");
+        submit(connectionId, correlationId, command);
     }
 
     private void submit(long connectionId, long correlationId, AdminCommand command) {
@@ -228,12 +201,8 @@ final class ControlRequests {
         }
         long waitNs = Math.min(Math.max(0, command.timeoutMs()), ADMIN_WAIT_MAX_MS) * MILLISECOND_NS;
         isChangingState = true;
-        boolean isController = host.admin(change, waitNs, result -> {
-            if (change instanceof CreateTopic created && result instanceof AdminResult.Done) {
-                rejectedTopics.onCreated(created.name());
-            }
-            reply(connectionId, correlationId, AdminCommands.toReply(result, brokerId));
-        });
+        boolean isController = host.admin(
+                change, waitNs, result -> reply(connectionId, correlationId, AdminCommands.toReply(result, brokerId)));
         if (!isController) {
             reply(connectionId, correlationId, AdminCommands.toReply(null, brokerId));
         }

@@ -147,7 +147,7 @@ public final class LeaderSelector {
                         + name + ", leader=" + state.leader().broker() + ", preferred="
                         + state.assignment().get(0)
                         + "; give all brokers the same data.bytes.max and default retention."
-                        + " Then wait until those records expire, or give them up with"
+                        + " Those records stay until a retention deletes them, or until you give them up with"
                         + " 'tidemark topic elect-preferred --delete-older-records'");
     }
 

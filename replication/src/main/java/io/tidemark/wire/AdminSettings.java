@@ -37,11 +37,8 @@ public final class AdminSettings {
     /** The client for which a broker forwards the command, and whose rights apply. */
     public static final String PRINCIPAL = "forwarded.principal";
 
-    /** The only setting of a creation by use. */
+    /** Has no effect. A broker of 0.9 sends it when a Kafka client creates a topic by using it. */
     public static final String BY_USE = "by.use";
-
-    /** The only setting of a report that a creation was rejected, which creates nothing. */
-    public static final String REJECTED = "rejected";
 
     /** Starts a counter's name in a DescribeBroker reply. The rest is a problem for the health check. */
     public static final String PROBLEM_PREFIX = "problem.";

@@ -2,54 +2,69 @@ package io.tidemark.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.client.Client;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.Producer;
+import io.tidemark.coordination.Await;
 import io.tidemark.log.LogConfig;
-import io.tidemark.log.LogStore;
-import io.tidemark.log.LogStoreConfig;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import org.junit.jupiter.api.Test;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** A start without {@code retention.ms} does not shorten the retention. */
+/** Topics without a retention of their own, on a broker with a size limit. */
+@Tag("slow")
 class DefaultRetentionTest {
-    private static final Duration WEEK = Duration.ofDays(7);
+    private static final byte[] VALUE = new byte[50_000];
 
-    @TempDir
-    Path directory;
+    // The ledger's records are the oldest, so they go first unless the broker ranks the two topics differently.
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldSpareOnlyAChosenUnlimitedRetentionInAFlood(boolean isChosenOnTheBroker, @TempDir Path root) {
+        BrokerConfig.Builder config = BrokerConfig.builder()
+                .brokerId(1)
+                .dataDirectory(root)
+                .coordination("local:")
+                .dataBytesMax(40L * VALUE.length);
+        NewTopic.Builder ledger = small("ledger");
+        NewTopic.Builder clicks = small("clicks");
+        if (isChosenOnTheBroker) {
+            config.retentionAge(LogConfig.FOREVER);
+            clicks.setting("retention.ms", "30d");
+        } else {
+            ledger.setting("retention.ms", "-1");
+        }
+        try (Broker broker = Broker.start(config.build());
+                Client client = broker.client();
+                Producer producer = client.producer()) {
+            client.admin().createTopic(ledger.build());
+            client.admin().createTopic(clicks.build());
+            send(producer, "ledger", 30);
+            send(producer, "clicks", 30);
 
-    private void runWith(Duration age) {
-        Broker.start(SingleBroker.config(directory).retentionAge(age).build()).close();
-    }
-
-    private Duration withoutTheKey() {
-        try (LogStore store = LogStore.open(directory, LogStoreConfig.builder().build())) {
-            return DefaultRetention.resolve(
-                            SingleBroker.config(directory).build(),
-                            store.replicas().life())
-                    .retentionAge();
+            Await.until(() -> "the deletion of clicks", () -> start(client, "clicks") >= 10);
+            assertEquals(0, start(client, "ledger"));
         }
     }
 
-    @Test
-    void shouldKeepALongerRetentionUntilTheKeyChangesIt() {
-        assertEquals(WEEK, withoutTheKey());
-        for (Duration longer : new Duration[] {LogConfig.FOREVER, Duration.ofDays(30)}) {
-            runWith(longer);
-            Broker.start(SingleBroker.config(directory).build()).close();
-            assertEquals(longer, withoutTheKey());
-        }
-        runWith(WEEK);
-        assertEquals(WEEK, withoutTheKey());
-        runWith(Duration.ofHours(1));
-        assertEquals(WEEK, withoutTheKey());
+    private static NewTopic.Builder small(String name) {
+        return NewTopic.builder(name).partitions(1).setting("segment.bytes", "128KiB");
     }
 
-    @Test
-    void shouldDeleteNothingIfTheFileIsCorrupt() throws IOException {
-        runWith(Duration.ofDays(30));
-        Files.writeString(directory.resolve("tidemark.retention"), "version=1\nretentionAge=PT1S\n");
-        assertEquals(LogConfig.FOREVER, withoutTheKey());
+    private static void send(Producer producer, String topic, int count) {
+        for (int i = 0; i < count; i++) {
+            producer.send(topic, null, VALUE).join();
+        }
+    }
+
+    private static long start(Client client, String topic) {
+        return client.admin()
+                .topicUsage(List.of(topic))
+                .get(0)
+                .partitions()
+                .get(0)
+                .startOffset();
     }
 }

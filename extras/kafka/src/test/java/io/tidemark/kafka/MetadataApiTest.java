@@ -22,10 +22,6 @@ import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
-import org.apache.kafka.common.message.CreateTopicsRequestData;
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
-import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
@@ -167,44 +163,6 @@ class MetadataApiTest {
             KafkaFixture.await(
                     "the topic",
                     () -> topic(broker, request("new" + broker)).partitions().size() == 5);
-        }
-    }
-
-    @Test
-    void shouldNotCreateByUseATopicThatWasRejectedWithItsOwnRetention() {
-        assertEquals(
-                Errors.INVALID_CONFIG, create(2, "tiered", 1, "cleanup.policy=compact", "remote.storage.enable=true"));
-        assertEquals(Errors.INVALID_REPLICATION_FACTOR, create(1, "wide", 9, "retention.ms=-1"));
-        assertEquals(Errors.INVALID_REPLICATION_FACTOR, create(1, "plain", 9));
-        for (int broker : new int[] {1, 2}) {
-            for (String name : List.of("tiered", "wide")) {
-                assertEquals(
-                        Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
-                        topic(broker, request(name)).errorCode());
-            }
-        }
-        KafkaFixture.await(
-                "plain", () -> topic(2, request("plain")).partitions().size() == 5);
-
-        assertEquals(Errors.NONE, create(2, "wide", 1, "retention.ms=-1"));
-        cluster.client().admin().deleteTopic("wide");
-        KafkaFixture.await("wide", () -> topic(2, request("wide")).partitions().size() == 5);
-    }
-
-    private static Errors create(int broker, String name, int replicas, String... settings) {
-        CreatableTopic topic =
-                new CreatableTopic().setName(name).setNumPartitions(1).setReplicationFactor((short) replicas);
-        for (String setting : settings) {
-            String[] parts = setting.split("=", 2);
-            topic.configs().add(new CreatableTopicConfig().setName(parts[0]).setValue(parts[1]));
-        }
-        CreateTopicsRequestData request = new CreateTopicsRequestData().setTimeoutMs(0);
-        request.topics().add(topic);
-        try (KafkaSocket socket = cluster.connect(broker)) {
-            return Errors.forCode(socket.call(request, 7, CreateTopicsResponseData.class)
-                    .topics()
-                    .find(name)
-                    .errorCode());
         }
     }
 

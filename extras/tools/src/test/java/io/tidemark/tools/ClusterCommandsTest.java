@@ -243,7 +243,7 @@ class ClusterCommandsTest {
         assertEquals("retention: 7 ms", created.err().strip());
 
         assertEquals("retention: 7 d", noteAfter("retention.ms=7d"));
-        assertEquals("retention: the brokers' retention.ms (7 days by default)", noteAfter("retention.ms="));
+        assertEquals("retention: the brokers' retention.ms (no limit by default)", noteAfter("retention.ms="));
         assertEquals("retention: no limit on time", noteAfter("retention.ms=-1"));
         assertEquals("retention: no limit on time, 10 bytes per partition", noteAfter("retention.bytes=10"));
         assertEquals("retention: no limit on time, 1536 MiB per partition", noteAfter("retention.bytes=1.5GiB"));

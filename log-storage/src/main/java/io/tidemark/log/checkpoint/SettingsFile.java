@@ -23,6 +23,14 @@ public final class SettingsFile {
     public static final String POLICY = "cleanupPolicy";
     public static final String REMOTE = "remote";
 
+    private static final String AGE = "retentionAge";
+
+    /** Whether the application has set the age. Releases up to 0.9 do not write this field, and never update it. */
+    private static final String AGE_CHOSEN = "retentionAgeChosen";
+
+    /** The seven days that releases up to 0.9 stored if the application set no age. */
+    private static final String FORMER_DEFAULT_AGE = "PT168H";
+
     private static final String GRACE_PERIOD = "remoteGracePeriod";
 
     /** Counts the writes of the file, so that an older copy shows. Absent in the first. */
@@ -33,7 +41,7 @@ public final class SettingsFile {
     private static final List<Setting> SETTINGS = List.of(
             new Setting(
                     POLICY, c -> c.cleanupPolicy().label(), (b, text) -> b.cleanupPolicy(CleanupPolicy.parse(text))),
-            duration("retentionAge", LogConfig::retentionAge, LogConfig.Builder::retentionAge),
+            duration(AGE, LogConfig::retentionAge, LogConfig.Builder::retentionAge),
             size("retentionBytes", LogConfig::retentionBytes, LogConfig.Builder::retentionBytes),
             duration("tombstoneRetention", LogConfig::tombstoneRetention, LogConfig.Builder::tombstoneRetention),
             new Setting(
@@ -85,6 +93,7 @@ public final class SettingsFile {
     public static Map<String, String> valuesOf(LogConfig config) {
         final Map<String, String> values = new LinkedHashMap<>();
         SETTINGS.forEach(setting -> values.put(setting.name, setting.get.apply(config)));
+        values.put(AGE_CHOSEN, Boolean.toString(hasChosenAge(config)));
         for (final Setting setting : REMOTE_SETTINGS) {
             if (config.remote().isEnabled() || config.explicitSettings().contains(setting.name)) {
                 values.put(setting.name, setting.get.apply(config));
@@ -93,12 +102,49 @@ public final class SettingsFile {
         return values;
     }
 
-    /** Sets the values in a builder and returns it. */
+    /** Returns whether the retention age is the application's choice, even if that equals the default. */
+    public static boolean hasChosenAge(LogConfig config) {
+        return config.explicitSettings().contains(AGE) || !config.retentionAge().equals(LogConfig.FOREVER);
+    }
+
+    /** An age that was never a default is a choice, whatever {@link #AGE_CHOSEN} says: 0.9 may have set it since. */
+    private static boolean hasChosenAge(Map<String, String> values) {
+        return switch (values.getOrDefault(AGE, "")) {
+            case FORMER_DEFAULT_AGE -> "true".equals(values.get(AGE_CHOSEN));
+            case UNLIMITED -> !"false".equals(values.get(AGE_CHOSEN));
+            default -> true;
+        };
+    }
+
+    /** Returns a new map in which a configuration's explicit settings replace the stored ones. */
+    public static Map<String, String> merged(Map<String, String> stored, LogConfig given) {
+        final Map<String, String> next = new LinkedHashMap<>(stored);
+        if (!hasChosenAge(stored)) {
+            next.put(AGE, UNLIMITED);
+        }
+        valuesOf(given).forEach((name, text) -> {
+            if (given.explicitSettings().contains(name)) {
+                next.put(name, text);
+            }
+        });
+        next.put(
+                AGE_CHOSEN,
+                Boolean.toString(
+                        hasChosenAge(stored) || given.explicitSettings().contains(AGE)));
+        return next;
+    }
+
+    /** Returns whether a name is that of a setting, and not of a fact about one. */
+    public static boolean isSetting(String name) {
+        return !name.equals(AGE_CHOSEN);
+    }
+
+    /** Sets the values in a builder, except an age that nobody has chosen, and returns it. */
     public static LogConfig.Builder apply(Map<String, String> values, LogConfig.Builder builder) {
         for (final Setting setting :
                 Stream.concat(SETTINGS.stream(), REMOTE_SETTINGS.stream()).toList()) {
             final String text = values.get(setting.name);
-            if (text != null) {
+            if (text != null && (!setting.name.equals(AGE) || hasChosenAge(values))) {
                 setting.set.accept(builder, text);
             }
         }

@@ -75,7 +75,7 @@ public final class LogFacts {
         hasLimitedRetention = false;
     }
 
-    /** Marks a log whose policy deletes, but whose retention has no limit. */
+    /** Marks a log whose policy deletes, but whose application has asked for unlimited retention. */
     public void markUnlimited(String topic) {
         hasLimitedRetention = false;
         unlimitedTopic = topic;

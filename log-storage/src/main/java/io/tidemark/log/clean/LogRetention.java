@@ -15,7 +15,6 @@ import io.tidemark.log.state.LogSegments;
 import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStartChange;
 import io.tidemark.log.state.LogStatus;
-import io.tidemark.log.state.SizeLimit;
 import io.tidemark.log.write.ActiveSegment;
 import io.tidemark.log.write.LogFlusher;
 import io.tidemark.log.write.SegmentRemoval;
@@ -236,7 +235,7 @@ public final class LogRetention {
         facts.begin(view.startOffset(), end, deletes || isTiered ? limit : Math.min(limit, view.startOffset()));
         if (!deletes || isTiered) {
             facts.markUndeletable();
-        } else if (SizeLimit.isUnlimited(settings.config(), settings.retentionRules())) {
+        } else if (settings.isUnlimited()) {
             facts.markUnlimited(context.partition().topic());
         }
         for (int i = 0; i < view.segmentCount(); i++) {

@@ -3,8 +3,6 @@ package io.tidemark.log.clean;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.RemoteConfig;
-import io.tidemark.log.StorageException;
-import io.tidemark.log.TopicPartition;
 import io.tidemark.log.archive.remote.RemoteFile;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.SettingsFile;
@@ -13,7 +11,6 @@ import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.internal.Warnings;
 import io.tidemark.log.layout.LogFile;
-import io.tidemark.log.read.LogReader;
 import io.tidemark.log.state.FlushPoint;
 import io.tidemark.log.state.LogContext;
 import io.tidemark.log.state.LogOwners;
@@ -22,7 +19,6 @@ import io.tidemark.log.state.LogSettings;
 import io.tidemark.log.state.LogStatus;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,11 +29,6 @@ import org.jspecify.annotations.Nullable;
  * application sets. Thread-safe; the flush lock guards the fields.
  */
 public final class StoredSettings {
-    private static final long SCAN_OFFSETS = 10_000;
-    private static final String KAFKA_CLEANER_CHECKPOINT = "cleaner-offset-checkpoint";
-    /** Kafka's cleaner sets this attribute in a batch whose tombstones it will remove. */
-    private static final int DELETE_HORIZON_MASK = 0x40;
-
     private static final long RETRY_MS = 1_000;
     /** Replaces a corrupt file. The policy is left out, because it is unknown. */
     private static final Map<String, String> KEEP_ALL = withoutPolicy(LogConfig.builder()
@@ -51,7 +42,6 @@ public final class StoredSettings {
         void run(@Nullable String storedLocation) throws IOException;
     }
 
-    private final LogReader reader;
     private final LogContext context;
     private final LogStatus status;
     private final LogSegments segments;
@@ -64,13 +54,12 @@ public final class StoredSettings {
     private long generation;
     private volatile long retryAtMs = Long.MAX_VALUE;
 
-    public StoredSettings(LogOwners owners, LogReader reader) {
+    public StoredSettings(LogOwners owners) {
         context = owners.context();
         status = owners.status();
         segments = owners.segments();
         flushPoint = owners.flushPoint();
         settings = owners.settings();
-        this.reader = reader;
     }
 
     private static Map<String, String> withoutPolicy(LogConfig config) {
@@ -93,7 +82,7 @@ public final class StoredSettings {
         final boolean hasFile = generation > 0 || has(LogFile.SETTINGS.text());
         final Map<String, String> stored = readCurrent();
         final Map<String, String> base = stored != null ? stored : hasFile ? corrupt() : adopted(given);
-        final Map<String, String> next = merged(base, given);
+        final Map<String, String> next = SettingsFile.merged(base, given);
         if (archive != null) {
             next.putIfAbsent(SettingsFile.REMOTE, archive.location());
             requireLocalIfCompacted(archive, base, next);
@@ -110,8 +99,9 @@ public final class StoredSettings {
         }
         // A corrupt file and a broker's directory stay as they are until the application sets something.
         final boolean isNothingSet = given.explicitSettings().isEmpty();
-        isUnwritten = !next.equals(stored)
-                && !(isNothingSet && (hasFile || has(LogFile.REPLICA.text()) || isInBrokerDirectory()));
+        isUnwritten = stored != null
+                ? !next.equals(stored)
+                : !(isNothingSet && (hasFile || has(LogFile.REPLICA.text()) || isInBrokerDirectory()));
         if (!(mayDefer && isNothingSet && segments.view().endOffset() == 0)) {
             writeOrRetry();
         }
@@ -136,59 +126,20 @@ public final class StoredSettings {
         return KEEP_ALL;
     }
 
-    /** Returns the settings of a log without a file: it is new, or an earlier release, Kafka or a broker wrote it. */
-    private Map<String, String> adopted(LogConfig given) throws IOException {
-        if ((segments.view().endOffset() == 0 && !has(LogFile.CLEANER.text()))
-                || given.explicitSettings().contains(SettingsFile.POLICY)) {
-            return SettingsFile.valuesOf(given);
-        }
-        final TopicPartition name = context.partition();
-        if (has(LogFile.CLEANER.text())
-                || has(LogFile.REPLICA.text())
-                || (given.explicitSettings().isEmpty() && isInBrokerDirectory())
-                || storeFileHas(KAFKA_CLEANER_CHECKPOINT, name.topic() + " " + name.partition() + " ")
-                || mayHaveCompactedBatches()) {
-            return withoutPolicy(given);
-        }
-        if (given.explicitSettings().isEmpty()) {
-            warn(
-                    "the log has no stored settings, so the defaults apply",
-                    ", retentionAge=" + given.retentionAge() + "; set retentionAge to keep records for longer");
-        }
-        return SettingsFile.valuesOf(given);
+    /**
+     * Returns the settings of a log without a file: it is new, or an earlier release, Kafka or a broker wrote it. The
+     * default policy would let a size limit delete the last values of a log that has been compacted.
+     */
+    private Map<String, String> adopted(LogConfig given) {
+        final boolean mayBeCompacted = has(LogFile.CLEANER.text())
+                || (has(LogFile.REPLICA.text()) && segments.view().endOffset() > 0);
+        return mayBeCompacted ? withoutPolicy(given) : SettingsFile.valuesOf(given);
     }
 
     private boolean isInBrokerDirectory() throws IOException {
-        return storeFileHas(LogFile.META.text(), "cluster.id=");
-    }
-
-    private boolean storeFileHas(String fileName, String lineStart) throws IOException {
         final String text =
-                SmallFile.read(context.files().fileSystem(), directory().resolveSibling(fileName));
-        return text != null && text.lines().anyMatch(line -> line.startsWith(lineStart));
-    }
-
-    /** Reads the batch headers up to the first sign of compaction. */
-    private boolean mayHaveCompactedBatches() {
-        final long[] next = {segments.view().startOffset()};
-        final boolean[] hasSign = {false};
-        try {
-            while (!hasSign[0] && next[0] < segments.view().endOffset()) {
-                final long from = next[0];
-                reader.forEachBatch(
-                        from, from + Math.min(SCAN_OFFSETS, segments.view().endOffset() - from), batch -> {
-                            hasSign[0] |= batch.baseOffset() > next[0]
-                                    || (batch.attributes() & DELETE_HORIZON_MASK) != 0
-                                    || batch.recordCount() < batch.nextOffset() - batch.baseOffset();
-                            next[0] = batch.nextOffset();
-                        });
-                hasSign[0] |= next[0] == from;
-            }
-            return hasSign[0];
-        } catch (final StorageException unreadable) {
-            // A read of that batch reports the cause.
-            return true;
-        }
+                SmallFile.read(context.files().fileSystem(), directory().resolveSibling(LogFile.META.text()));
+        return text != null && text.lines().anyMatch(line -> line.startsWith("cluster.id="));
     }
 
     /** Changes the settings of the open log. */
@@ -204,7 +155,7 @@ public final class StoredSettings {
         }
         synchronized (status.flushLock()) {
             final Map<String, String> before = Objects.requireNonNull(values);
-            final Map<String, String> next = merged(before, given);
+            final Map<String, String> next = SettingsFile.merged(before, given);
             if (status.isClosed()) {
                 return;
             }
@@ -242,16 +193,6 @@ public final class StoredSettings {
     private static boolean compacts(Map<String, String> values) {
         final String policy = values.get(SettingsFile.POLICY);
         return policy != null && CleanupPolicy.parse(policy).compacts();
-    }
-
-    private static Map<String, String> merged(Map<String, String> base, LogConfig given) {
-        final Map<String, String> next = new LinkedHashMap<>(base);
-        SettingsFile.valuesOf(given).forEach((name, text) -> {
-            if (given.explicitSettings().contains(name)) {
-                next.put(name, text);
-            }
-        });
-        return next;
     }
 
     private void apply(LogConfig given, Map<String, String> next) {
@@ -315,6 +256,7 @@ public final class StoredSettings {
 
     private void reportChanges(Map<String, String> before, Map<String, String> next) {
         final List<String> changes = next.keySet().stream()
+                .filter(SettingsFile::isSetting)
                 .filter(name -> !Objects.equals(next.get(name), before.get(name)))
                 .map(name -> name + "=" + next.get(name) + " (was "
                         + before.getOrDefault(name, name.equals(SettingsFile.POLICY) ? "unknown" : "not set") + ")")

@@ -189,7 +189,7 @@ public final class OpenLog implements SizeLimit.Counted {
                 owners, recoveryReport.scannedBytes(), corruption -> listener.mustFail(this, corruption));
         cleaner = new LogCleaner(
                 owners, reader, writes, retention, closedSegments, new SegmentSwap(owners, removal, snapshots));
-        storedSettings = new StoredSettings(owners, reader);
+        storedSettings = new StoredSettings(owners);
     }
 
     /** Returns the one object through which the application uses this log. The first call creates it. */
@@ -277,6 +277,10 @@ public final class OpenLog implements SizeLimit.Counted {
     }
 
     @Override
+    public boolean isUnlimited() {
+        return settings.isUnlimited();
+    }
+
     public RetentionRules retentionRules() {
         return settings.retentionRules();
     }

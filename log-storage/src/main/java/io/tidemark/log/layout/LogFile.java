@@ -19,6 +19,7 @@ public enum LogFile {
     HIGH_WATERMARKS("replication-offset-checkpoint", Place.DATA_DIRECTORY, Kind.DERIVED),
     METADATA_CHECKPOINT("tidemark.metadata-checkpoint", Place.DATA_DIRECTORY, Kind.DATA),
     DELETED_TOPICS("tidemark.deleted-topics", Place.DATA_DIRECTORY, Kind.DATA),
+    /** Left by a broker of 0.9 or earlier, and not read. */
     RETENTION("tidemark.retention", Place.DATA_DIRECTORY, Kind.DATA),
     POSITIONS("tidemark.positions", Place.DATA_DIRECTORY, Kind.DATA),
     /** Written by a broker. */

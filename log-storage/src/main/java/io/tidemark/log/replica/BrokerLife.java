@@ -1,11 +1,9 @@
 package io.tidemark.log.replica;
 
-import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogFeature;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.DeletedTopicsFile;
-import io.tidemark.log.checkpoint.RetentionFile;
 import io.tidemark.log.checkpoint.StoreState;
 import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.internal.ReserveFiles;
@@ -14,9 +12,7 @@ import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.store.StoreMetadata;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -212,27 +208,6 @@ public final class BrokerLife {
      */
     public void recordControllerEpoch(long epoch) {
         write("controller epoch cannot be recorded", () -> storeMetadata.recordControllerEpoch(epoch));
-    }
-
-    /**
-     * {@return the last recorded retention age, or no limit if the record is corrupt}
-     *
-     * @throws StorageException if it cannot be read
-     */
-    public synchronized Optional<Duration> retentionAge() {
-        return storeMetadata
-                .directories()
-                .call("retention age cannot be read", () -> RetentionFile.read(fileSystem, directory));
-    }
-
-    /**
-     * Records durably the retention age that the broker gives to topics without their own.
-     *
-     * @param age the age, or {@link LogConfig#FOREVER}
-     * @throws StorageException if it may not be durable
-     */
-    public synchronized void recordRetentionAge(Duration age) {
-        write("retention age cannot be recorded", () -> RetentionFile.write(fileSystem, directory, age));
     }
 
     /**

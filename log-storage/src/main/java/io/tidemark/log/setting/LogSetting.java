@@ -54,10 +54,11 @@ public final class LogSetting {
             .between(Duration.ofMillis(1), FOREVER)
             .describedAs("Age at which maintenance rolls a segment that is not empty. Only whole segments are"
                     + " deleted, so a lower value makes retention finer in a log with few appends"));
-    public static final Setting<Duration> RETENTION_AGE = add(LOG.define("retentionAge", Duration.ofDays(7))
+    public static final Setting<Duration> RETENTION_AGE = add(LOG.define("retentionAge", FOREVER)
             .between(Duration.ZERO, FOREVER)
             .describedAs("How long records are kept after this node stored them. Record timestamps are ignored,"
-                    + " and so is the time during which the machine was off"));
+                    + " and so is the time during which the machine was off. If you set `FOREVER` yourself, the"
+                    + " store's `bytesMax` also deletes from this log last"));
     public static final Setting<Long> RETENTION_BYTES = add(LOG.define("retentionBytes", UNLIMITED)
             .between(0L, UNLIMITED)
             .describedAs("Size down to which maintenance may delete old segments"));

@@ -20,10 +20,11 @@ public final class StoreSetting {
     public static final Setting<Long> BYTES_MAX = add(STORE.define("bytesMax", UNLIMITED)
             .between(0L, UNLIMITED)
             .describedAs("Maximum total size of all open logs. Above it, compacted logs are compacted, and then"
-                    + " the oldest closed segments of logs with limited retention are deleted, with a warning."
-                    + " If the other logs alone exceed it, the largest topic with unlimited retention loses"
-                    + " segments, down to an equal share of it, and logs with `CleanupPolicy.NONE` reject"
-                    + " appends. Large active segments are rolled early if active segments use more than half."
+                    + " the oldest closed segments are deleted, with a warning. That spares the logs with"
+                    + " `CleanupPolicy.NONE`, and those without `retentionBytes` whose `retentionAge` you have set to"
+                    + " `FOREVER`. If the spared logs alone exceed it, the former reject appends, and the largest"
+                    + " topic of the latter loses segments, down to an equal share."
+                    + " Large active segments are rolled early if active segments use more than half."
                     + " Failed and unopened logs do not count, so that no record is deleted to make room for"
                     + " them"));
     public static final Setting<Long> RESERVE_BYTES = add(STORE.define("reserveBytes", RESERVE_BY_DISK)

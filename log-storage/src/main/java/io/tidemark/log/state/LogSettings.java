@@ -2,6 +2,7 @@ package io.tidemark.log.state;
 
 import io.tidemark.log.LogConfig;
 import io.tidemark.log.OnCorruption;
+import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.segment.RollPolicy;
@@ -12,12 +13,14 @@ public final class LogSettings {
     private final SizeLimit sizeLimit;
     private volatile LogConfig config;
     private volatile RetentionRules retentionRules;
+    private volatile boolean isAgeChosen;
 
     LogSettings(LogConfig config, LogStatus status, SizeLimit sizeLimit) {
         this.sizeLimit = sizeLimit;
         changed = status.changed();
         this.config = config;
         retentionRules = rulesOf(config);
+        isAgeChosen = SettingsFile.hasChosenAge(config);
     }
 
     private static RetentionRules rulesOf(LogConfig config) {
@@ -42,6 +45,16 @@ public final class LogSettings {
     /** Returns what the log keeps, on the disk or in its archive. */
     public RetentionRules totalRetention() {
         return config.cleanupPolicy().deletes() ? retentionRules : RetentionRules.KEEP_ALL;
+    }
+
+    /**
+     * Returns whether the application has asked for unlimited retention, which a size limit overrides last. A log that
+     * merely has no age does not count, or its flood would first delete all closed segments of a log that keeps a year.
+     */
+    public boolean isUnlimited() {
+        return isAgeChosen
+                && config.cleanupPolicy().deletes()
+                && retentionRules().equals(RetentionRules.KEEP_ALL);
     }
 
     /** Returns whether a log can delete local records and still read them. */
@@ -76,12 +89,14 @@ public final class LogSettings {
     /** Replaces the retention of the configuration, until that changes. */
     public void changeRetention(RetentionRules rules) {
         retentionRules = rules;
+        isAgeChosen = true;
     }
 
     /** Applies the settings that can change while the log is open. */
     public void reconfigure(LogConfig next) {
         final LogConfig before = config;
         retentionRules = rulesOf(next);
+        isAgeChosen = SettingsFile.hasChosenAge(next);
         config = next.toBuilder()
                 .durability(before.durability())
                 .indexBytes(before.indexBytes())

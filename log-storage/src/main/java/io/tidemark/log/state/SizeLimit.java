@@ -28,7 +28,8 @@ public final class SizeLimit {
 
         LogConfig config();
 
-        RetentionRules retentionRules();
+        /** See {@link LogSettings#isUnlimited}. */
+        boolean isUnlimited();
 
         long sizeBytes();
 
@@ -67,16 +68,9 @@ public final class SizeLimit {
                 && (config.cleanupPolicy() == CleanupPolicy.NONE || LogSettings.isTiered(config));
     }
 
-    public static boolean isUnlimited(LogConfig config, RetentionRules rules) {
-        return config.cleanupPolicy().deletes()
-                && rules.ageMaxMs() == Long.MAX_VALUE
-                && rules.bytesMax() == Long.MAX_VALUE;
-    }
-
     /** Returns whether a log rolls at {@link #segmentBytesMax}. */
     public boolean rollsEarly(LogSettings log) {
-        return bytesMax != LogConfig.UNLIMITED
-                && (appliesTo(log.config()) || isUnlimited(log.config(), log.retentionRules()));
+        return bytesMax != LogConfig.UNLIMITED && (appliesTo(log.config()) || log.isUnlimited());
     }
 
     /**
@@ -129,7 +123,7 @@ public final class SizeLimit {
                 pending += log.pendingBytes();
                 bytes += log.sizeBytes();
                 limited += appliesTo(log.config()) ? 1 : 0;
-            } else if (isUnlimited(log.config(), log.retentionRules())) {
+            } else if (log.isUnlimited()) {
                 unlimited.merge(log.partition().topic(), log.sizeBytes(), Long::sum);
                 limited++;
             }

@@ -295,7 +295,7 @@ public final class BrokerAgents {
     }
 
     public static LogConfig logConfig(BrokerConfig config) {
-        return LogConfig.builder()
+        LogConfig.Builder log = LogConfig.builder()
                 // The lanes decide when a replica is fsynced.
                 .durability(LogDurability.PAGE_CACHE)
                 .segmentBytes(config.segmentBytes())
@@ -303,10 +303,13 @@ public final class BrokerAgents {
                 .batchBytesMax(config.batchBytesMax())
                 .timestampType(config.timestamps().type())
                 .timestampDifferenceMax(config.timestamps().differenceMax())
-                .retentionAge(config.retentionAge())
                 .retentionBytes(config.retentionBytes())
-                .flushInterval(config.flushInterval())
-                .build();
+                .flushInterval(config.flushInterval());
+        // The size limit tells a chosen age from the default.
+        if (config.isRetentionAgeSet()) {
+            log.retentionAge(config.retentionAge());
+        }
+        return log.build();
     }
 
     public LogStore store() {

@@ -397,11 +397,10 @@ public record BrokerSetting<T>(
     public static final BrokerSetting<TimestampConfig> TIMESTAMPS = withoutKey("timestamps", TimestampConfig.DEFAULT);
     public static final BrokerSetting<Duration> RETENTION_AGE = timeLimit(
             "retentionAge",
-            STORAGE.define("retention.ms", ofDays(7))
+            STORAGE.define("retention.ms", LogConfig.FOREVER)
                     .between(Duration.ZERO, LogConfig.FOREVER)
                     .describedAs("How long this broker keeps the records of a topic without that setting; -1 for no"
-                            + " limit. If you remove the key, a broker keeps an earlier value that was above the"
-                            + " default, and logs a warning"));
+                            + " limit. If you set -1 yourself, `data.bytes.max` also deletes from such topics last"));
     public static final BrokerSetting<Long> RETENTION_BYTES = limit(
             "retentionBytes",
             STORAGE.define("retention.bytes", LogConfig.UNLIMITED)

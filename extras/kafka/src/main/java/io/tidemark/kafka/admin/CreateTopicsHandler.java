@@ -10,7 +10,6 @@ import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.KafkaCall;
 import io.tidemark.kafka.message.TopicIds;
 import io.tidemark.metadata.image.BrokerRegistration;
-import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.metadata.image.TopicState;
 import io.tidemark.security.Right;
 import io.tidemark.wire.AdminCommand;
@@ -40,17 +39,6 @@ public final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequest
     /** Bounds the reply, which lists the settings of every topic. */
     private static final int TOPICS_MAX = 10_000;
 
-    private static final Set<String> RETENTION_KEYS =
-            Set.of(TopicConfig.CLEANUP_POLICY, TopicConfig.RETENTION_MS, TopicConfig.RETENTION_BYTES);
-
-    private static final Set<Errors> REJECTIONS = Set.of(
-            Errors.INVALID_CONFIG,
-            Errors.INVALID_PARTITIONS,
-            Errors.INVALID_REPLICATION_FACTOR,
-            Errors.INVALID_REPLICA_ASSIGNMENT,
-            Errors.INVALID_REQUEST,
-            Errors.POLICY_VIOLATION);
-
     private final BrokerView broker;
     private final ConfigCatalog configs;
 
@@ -69,12 +57,10 @@ public final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequest
                 request.topics(),
                 CreatableTopic::name,
                 (topic, done) -> {
-                    Consumer<AdminOutcome> end =
-                            request.validateOnly() ? done : outcome -> reportIfRejected(admin, topic, outcome, done);
                     AdminOutcome started = AdminOutcome.ofChecks(
-                            () -> create(admin, topic, request.validateOnly(), created, requested, end));
+                            () -> create(admin, topic, request.validateOnly(), created, requested, done));
                     if (!started.isOk()) {
-                        end.accept(started);
+                        done.accept(started);
                     }
                 },
                 (topic, outcome) -> response.topics()
@@ -125,19 +111,6 @@ public final class CreateTopicsHandler implements ApiHandler<CreateTopicsRequest
                     }
                     done.accept(outcome);
                 });
-    }
-
-    /** Keeps the topic from being created by use, with a retention that the client did not want. */
-    private void reportIfRejected(
-            AdminExchange admin, CreatableTopic topic, AdminOutcome outcome, Consumer<AdminOutcome> done) {
-        if (!REJECTIONS.contains(outcome.error())
-                || topic.configs().stream().noneMatch(config -> RETENTION_KEYS.contains(config.name()))) {
-            done.accept(outcome);
-            return;
-        }
-        admin.send(
-                admin.command(AdminOperation.CREATE_TOPIC, topic.name(), Map.of(AdminSettings.REJECTED, ""), List.of()),
-                reply -> done.accept(outcome));
     }
 
     /** The controller would mistake a count of 0 for the default. */

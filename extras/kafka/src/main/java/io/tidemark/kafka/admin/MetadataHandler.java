@@ -17,7 +17,6 @@ import io.tidemark.text.LogText;
 import io.tidemark.transport.ConnectionProblem;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
-import io.tidemark.wire.AdminSettings;
 import io.tidemark.wire.ErrorCode;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -130,9 +129,8 @@ public final class MetadataHandler implements ApiHandler<MetadataRequestData> {
 
         private void create(String name) {
             creations++;
-            Map<String, String> settings = Map.of(AdminSettings.BY_USE, "");
             AdminCommand command =
-                    new AdminCommand(AdminOperation.CREATE_TOPIC.code(), CREATE_TIMEOUT_MS, name, settings, List.of());
+                    new AdminCommand(AdminOperation.CREATE_TOPIC.code(), CREATE_TIMEOUT_MS, name, Map.of(), List.of());
             call.session().admin(command, reply -> {
                 if (reply.code() == ErrorCode.AUTHORIZATION_FAILED) {
                     errorIfMissing.put(name, Errors.TOPIC_AUTHORIZATION_FAILED);

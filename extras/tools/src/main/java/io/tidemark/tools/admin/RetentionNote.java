@@ -30,7 +30,7 @@ final class RetentionNote {
         String ms = settings.get(TopicConfig.RETENTION_MS);
         String bytes = settings.get(TopicConfig.RETENTION_BYTES);
         return "retention: "
-                + (ms == null ? "the brokers' retention.ms (7 days by default)" : limit(ms, TIMES, "ms", "time"))
+                + (ms == null ? "the brokers' retention.ms (no limit by default)" : limit(ms, TIMES, "ms", "time"))
                 + (bytes == null ? "" : ", " + limit(bytes, SIZES, "bytes", "size") + " per partition");
     }
 

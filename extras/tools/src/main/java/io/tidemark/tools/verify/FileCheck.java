@@ -63,7 +63,6 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
                 noteSealed(entry, "checkpoint", HINT);
             case LOG_STARTS -> checkLogStarts(entry);
             case CLEAN_STOP -> noteSealed(entry, "clean shutdown marker", "the next start recovers all logs");
-            case RETENTION -> checkSealed(entry, "retention file", "restore it, or set the broker's retention");
             case REPLICA -> noteSealed(entry, "replica metadata", "the next start rewrites it");
             case EVICTED, DEFAULTS ->
                 noteSealed(entry, "eviction file", "the broker counts all deleted records as evicted");

@@ -77,7 +77,9 @@ class ReleasedArchiveTest {
         try (RemoteLog archive = RemoteLog.open(location(name))) {
             // Later releases may store more settings.
             List<String> summary = SampleArchive.describe(archive.describe());
-            assertTrue(summary.containsAll(expected(name + "-summary")), summary::toString);
+            assertTrue(
+                    summary.containsAll(Files.readAllLines(directory.resolve(name + "-summary.txt"))),
+                    summary::toString);
             assertEquals(new SalvageReport(List.of(), List.of(), 0, List.of(), List.of()), archive.verify());
         }
 
@@ -135,6 +137,6 @@ class ReleasedArchiveTest {
     }
 
     private List<String> expected(String name) throws IOException {
-        return Files.readAllLines(directory.resolve(name + ".txt"));
+        return SampleSettings.readExpected(directory.resolve(name + ".txt"));
     }
 }

@@ -74,6 +74,6 @@ class ReleasedBackupsTest {
     }
 
     private List<String> expected(String name) throws IOException {
-        return Files.readAllLines(directory.resolve(name + ".txt"));
+        return SampleSettings.readExpected(directory.resolve(name + ".txt"));
     }
 }

@@ -151,6 +151,6 @@ class ReleasedLogsTest {
     }
 
     private List<String> expected(String name) throws IOException {
-        return Files.readAllLines(directory.resolve(name + ".txt"));
+        return SampleSettings.readExpected(directory.resolve(name + ".txt"));
     }
 }

@@ -59,6 +59,13 @@ final class SampleSettings {
         return lines;
     }
 
+    /** Reads a release's description of logs. No sample chose seven days, and that default no longer applies. */
+    static List<String> readExpected(Path description) throws IOException {
+        return Files.readAllLines(description).stream()
+                .map(line -> line.equals("retentionAge PT168H") ? "retentionAge " + LogConfig.FOREVER : line)
+                .toList();
+    }
+
     static List<String> stored(LogConfig config) {
         return List.of(
                 "cleanupPolicy " + config.cleanupPolicy().name(),

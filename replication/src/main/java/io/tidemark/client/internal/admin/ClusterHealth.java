@@ -115,8 +115,8 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
                                 + firstOf(evicted.stream()
                                         .map(ReplicaNotice::name)
                                         .toList())
-                                + "; give all brokers the same data.bytes.max and default retention. Then wait until"
-                                + " those records expire, or give them up with"
+                                + "; give all brokers the same data.bytes.max and default retention. Those records"
+                                + " stay until a retention deletes them, or until you give them up with"
                                 + " 'tidemark topic elect-preferred --delete-older-records'"));
             }
         });
