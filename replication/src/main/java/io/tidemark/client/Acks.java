@@ -5,7 +5,7 @@ public enum Acks {
     /**
      * Completes once the record is written to the network, without an offset. The first batch for a new leader waits
      * for its reply. The producer still retries, and {@link Producer#flush} waits until the leader has the records. A
-     * record that fails after its send has completed is logged and counted in {@code producer.errors}.
+     * record that fails after its send has completed is logged, and thrown by {@link Producer#close()}.
      */
     NONE(0),
     /**

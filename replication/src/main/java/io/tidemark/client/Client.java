@@ -183,6 +183,8 @@ public interface Client extends AutoCloseable {
      * <p>The listeners get 2 more seconds for their commits, and the timeout starts again for the producers.
      *
      * @param timeout the time after which incomplete sends fail with {@link ClientClosedException}; zero or more
+     * @throws FailedSendsException after closing, as {@link Producer#close()} does, unless the client has failed and
+     *     has told an {@link #onFailure} listener
      */
     void close(Duration timeout);
 }

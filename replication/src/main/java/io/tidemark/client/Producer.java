@@ -347,6 +347,21 @@ public interface Producer extends AutoCloseable {
     /**
      * Sends buffered records immediately and waits until all earlier sends are complete. Returns within the delivery
      * timeout. Must not be called from a callback.
+     *
+     * <p>A failed send that nobody has seen is logged after a second, and thrown once: by the next flush on the thread
+     * that sent it, or else by {@link #close()}. A failure is seen if the send has a callback, or if its future or a
+     * stage that depends on it
+     *
+     * <ul>
+     *   <li>has reported the failure, as from {@code join}, {@code get} or {@code isCompletedExceptionally}, or
+     *   <li>has a stage that receives failures: {@code whenComplete}, {@code handle} or {@code exceptionally}.
+     * </ul>
+     *
+     * <p>A failure that passes to another future, through its {@code thenCompose} or through {@code allOf}, is only
+     * logged. One that happened before the call of {@code allOf} is thrown too, because that call leaves no trace. In a
+     * transaction, the commit reports failed sends instead.
+     *
+     * @throws FailedSendsException after the wait, if sends of this thread have failed unseen
      */
     void flush();
 
@@ -356,6 +371,7 @@ public interface Producer extends AutoCloseable {
      * the delivery timeout (at least 2 and at most 10 seconds), this logs a warning and returns, and the producer
      * closes in the background.
      *
+     * @throws FailedSendsException after closing, if sends of any thread have failed {@linkplain #flush() unseen}
      * @throws IllegalStateException if called from a callback, which would deadlock; the producer stays open
      * @throws TidemarkException if the wait is interrupted; the producer then delivers its records and closes in the
      *     background, and another call waits for that

@@ -80,6 +80,10 @@ class FullHeapTest {
                     sends.forEach(CompletableFuture::join);
                     assertTrue(SingleBroker.send(addresses.get(0)) >= sends.size());
                 }
+                // A broker that has failed leaves sends incomplete.
+                sends.forEach(send -> {
+                    var unused = send.exceptionally(closed -> null);
+                });
                 client.close(Duration.ZERO);
             }
             host.getOutputStream().close();

@@ -61,6 +61,7 @@ public final class TidemarkClient implements Client {
     private final ClientThread thread;
     private final ClientAdmin admin;
     private final Listeners listeners;
+    private volatile boolean hasFailureListener;
 
     /** Starts the client thread. */
     private TidemarkClient(ClientAgent agent, ClientConfig config) {
@@ -227,7 +228,9 @@ public final class TidemarkClient implements Client {
 
     @Override
     public void onFailure(java.util.function.Consumer<ClientClosedException> listener) {
-        agent.onFailure(Objects.requireNonNull(listener, "listener"));
+        Objects.requireNonNull(listener, "listener");
+        hasFailureListener = true;
+        agent.onFailure(listener);
     }
 
     /** Makes waiting sends fail early while the condition holds. */
@@ -263,6 +266,10 @@ public final class TidemarkClient implements Client {
             }
         } finally {
             thread.stop();
+        }
+        // The listener has been told that all incomplete sends have failed, and closes the client to replace it.
+        if (!(hasFailureListener && isFailed())) {
+            producers.throwUnseen();
         }
     }
 

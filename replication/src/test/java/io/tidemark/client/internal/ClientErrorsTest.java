@@ -16,6 +16,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
@@ -188,7 +189,7 @@ class ClientErrorsTest {
                 producer.flush();
             }
             others.forEach(call -> awaitUnlessFailed(call, client));
-        } catch (ClientClosedException e) {
+        } catch (ClientClosedException | FailedSendsException e) {
             assertTrue(client.isFailed());
         }
     }

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.DeliveryTimeoutException;
+import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
@@ -85,7 +86,8 @@ class UnknownOutcomeTest {
         final CompletableFuture<RecordPosition> sent = send(0);
         Await.until(() -> "the append", () -> !cluster.values(topic.get(0)).isEmpty());
         final CompletableFuture<RecordPosition> unsent = send(1);
-        client.close(Duration.ZERO);
+        assertTrue(assertThrows(FailedSendsException.class, () -> client.close(Duration.ZERO))
+                .outcomeUnknown());
         assertTrue(assertInstanceOf(ClientClosedException.class, failure(sent)).outcomeUnknown());
         assertFalse(
                 assertInstanceOf(ClientClosedException.class, failure(unsent)).outcomeUnknown());

@@ -64,6 +64,7 @@ final class ClientProducer implements Producer {
     private final BatchPool pool;
     private final Sender sender;
     private final LoneSends lone;
+    private final UnseenFailures unseen;
     private final @Nullable ProducerTransactions transactions;
     private final DeferredSends deferred;
     private final ConditionalAppends conditional;
@@ -96,11 +97,12 @@ final class ClientProducer implements Producer {
         this.sender = new Sender(
                 config, pool, context, owner.compressors().source(config.compression()), flushes, this::isFlushed);
         this.lone = new LoneSends(config, context, sender);
+        this.unseen = sender.unseen();
         this.transactions = sender.transactions();
         this.blockTimeoutNs = Deadlines.durationNs(config.blockTimeout());
         this.deliveryTimeoutNs = Deadlines.durationNs(config.deliveryTimeout());
         this.conditional =
-                new ConditionalAppends(config, context, owner.compressors().source(config.compression()), host, lone);
+                new ConditionalAppends(config, context, owner.compressors().source(config.compression()), host);
         this.deferred =
                 new DeferredSends(agent, Math.min(config.bufferBytes(), host.waitingBytesMax()), deliveryTimeoutNs);
     }
@@ -250,7 +252,8 @@ final class ClientProducer implements Producer {
             @Nullable Object key,
             @Nullable Object value,
             @Nullable RecordHeaders headers) {
-        final SendFuture future = new SendFuture(lone);
+        // The commit reports the failed sends of a transaction, and an abort fails them on purpose.
+        final SendFuture future = new SendFuture(lone, transactions == null ? unseen : null);
         submit(topic, partition, key, value, headers, future);
         return future;
     }
@@ -539,9 +542,13 @@ final class ClientProducer implements Producer {
             throw new IllegalStateException(
                     "appendIf cannot be part of a transaction; use a producer without a transactional id");
         }
-        return TopicNames.isLegal(topic)
-                ? conditional.add(topic, partition, condition, records)
-                : CompletableFuture.failedFuture(TopicNames.illegal(topic));
+        final SendFuture result = new SendFuture(lone, unseen);
+        if (TopicNames.isLegal(topic)) {
+            conditional.add(topic, partition, condition, records, result);
+        } else {
+            result.fail(topic, TopicNames.illegal(topic));
+        }
+        return result;
     }
 
     @Override
@@ -584,6 +591,7 @@ final class ClientProducer implements Producer {
         final List<PartitionQueue> queues = new ArrayList<>();
         topics.values().forEach(topic -> topic.addBusyTo(queues));
         flushes.await(queues, agent, finished);
+        unseen.throwOwn();
     }
 
     @Override
@@ -611,6 +619,11 @@ final class ClientProducer implements Producer {
                 throw Flushes.interrupted(e);
             }
         }
+        unseen.throwAll();
+    }
+
+    UnseenFailures unseen() {
+        return unseen;
     }
 
     /** Rejects further sends. The client thread finishes the close by the earliest deadline given. Thread-safe. */
@@ -659,6 +672,7 @@ final class ClientProducer implements Producer {
         if (transactions != null) {
             transactions.end(failure);
         }
+        unseen.logAll();
         finished.complete(true);
         flushes.onProgress();
     }

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -41,7 +40,6 @@ final class ConditionalAppends {
     private final HostMemory host;
     private final int overheadBytes;
     private final ClientAgent.Context context;
-    private final LoneSends lone;
     private final Compressors.@Nullable Source compression;
     private final ProducerIdentity identity = new ProducerIdentity(true, false);
     private final Map<Target, Partition> partitions = new HashMap<>();
@@ -59,7 +57,7 @@ final class ConditionalAppends {
             ConditionalAppendCall call,
             int bytes,
             long createdNs,
-            CompletableFuture<RecordPosition> result,
+            SendFuture result,
             AtomicBoolean isReleased,
             CountDownLatch done) {}
 
@@ -74,9 +72,7 @@ final class ConditionalAppends {
             ProducerConfig config,
             ClientAgent.Context context,
             Compressors.@Nullable Source compression,
-            HostMemory host,
-            LoneSends lone) {
-        this.lone = lone;
+            HostMemory host) {
         this.config = config;
         this.context = context;
         this.compression = compression;
@@ -88,8 +84,7 @@ final class ConditionalAppends {
     }
 
     /** Thread-safe. */
-    CompletableFuture<RecordPosition> add(
-            String topic, int partition, AppendCondition condition, List<ProducerRecord> records) {
+    void add(String topic, int partition, AppendCondition condition, List<ProducerRecord> records, SendFuture result) {
         Headroom.requireStack();
         final int batchBytes = ConditionalBatch.check(topic, partition, condition, records);
         // While the JVM is short of direct memory, an append waits until it is the only one.
@@ -105,7 +100,8 @@ final class ConditionalAppends {
         final Append append;
         try {
             final long nowMs = context.epochClock().time();
-            append = create(ConditionalBatch.of(topic, partition, condition, records, batchBytes, nowMs), bytes);
+            append =
+                    create(ConditionalBatch.of(topic, partition, condition, records, batchBytes, nowMs), bytes, result);
             incomplete.add(append);
         } catch (RuntimeException | Error e) {
             memory.release(bytes);
@@ -121,15 +117,14 @@ final class ConditionalAppends {
             memory.release(bytes);
             throw e;
         }
-        return append.result;
     }
 
-    private Append create(ConditionalBatch batch, int bytes) {
+    private Append create(ConditionalBatch batch, int bytes, SendFuture result) {
         final long nowNs = context.clock().nanoTime();
         final long deadlineNs = Deadlines.after(nowNs, Deadlines.durationNs(config.deliveryTimeout()));
         final ConditionalAppendCall call =
                 new ConditionalAppendCall(batch, identity, context, deadlineNs, config.retries());
-        return new Append(batch, call, bytes, nowNs, new SendFuture(lone), new AtomicBoolean(), new CountDownLatch(1));
+        return new Append(batch, call, bytes, nowNs, result, new AtomicBoolean(), new CountDownLatch(1));
     }
 
     private boolean reserve(int bytes) {
@@ -220,7 +215,7 @@ final class ConditionalAppends {
         if (outcome == null) {
             append.result.complete(Objects.requireNonNull(position));
         } else {
-            append.result.completeExceptionally(outcome);
+            append.result.fail(append.batch.topic(), outcome);
         }
         incomplete.remove(append);
         append.done.countDown();

@@ -1,7 +1,9 @@
 package io.tidemark.client.internal.producer;
 
+import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
+import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.ClientTask;
@@ -9,15 +11,22 @@ import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.transport.HostMemory;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 
 /** The open producers of a client. Thread-safe, except for the methods of {@link ClientTask}. */
 public final class Producers implements ClientTask {
+    private static final int CLOSED_MAX = 64;
+
     private final ClientAgent agent;
     private final List<ClientProducer> open = new CopyOnWriteArrayList<>();
+    /** What closed producers may not have thrown, as after a close in a callback. All of it has been logged. */
+    private final List<UnseenFailures> closed = new CopyOnWriteArrayList<>();
+
     private final Compressors compressors;
     private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
     private volatile boolean draining;
@@ -45,6 +54,19 @@ public final class Producers implements ClientTask {
     /** Returns the transactions of a producer from {@link #open}, for a caller that must not block. */
     public static ProducerTransactions transactionsOf(Producer producer) {
         return ((ClientProducer) producer).transactions();
+    }
+
+    /**
+     * Like {@code send.whenComplete(action)}, for a library that only measures the send and returns its future. A
+     * failure is still logged and thrown unless the application looks at it.
+     */
+    public static void watch(
+            CompletableFuture<RecordPosition> send, BiConsumer<? super RecordPosition, ? super Throwable> action) {
+        if (send instanceof SendFuture own) {
+            own.watch(action);
+        } else {
+            var unused = send.whenComplete(action);
+        }
     }
 
     Compressors compressors() {
@@ -76,11 +98,44 @@ public final class Producers implements ClientTask {
         if (closeAll) {
             open.forEach(producer -> producer.beginClose(Deadlines.FOREVER_NS));
         }
-        open.removeIf(ClientProducer::finishClose);
+        open.removeIf(this::finishClose);
         if (closeAll && open.isEmpty()) {
             drained.complete(true);
         }
         return work;
+    }
+
+    private boolean finishClose(ClientProducer producer) {
+        final boolean isFinished = producer.finishClose();
+        if (isFinished && !producer.unseen().isEmpty()) {
+            closed.removeIf(UnseenFailures::isEmpty);
+            if (closed.size() < CLOSED_MAX) {
+                closed.add(producer.unseen());
+            }
+        }
+        return isFinished;
+    }
+
+    /** Throws the failed sends that nobody has seen. Those of further producers are suppressed by the first. */
+    public void throwUnseen() {
+        final List<UnseenFailures> all = new ArrayList<>();
+        open.forEach(producer -> all.add(producer.unseen()));
+        all.addAll(closed);
+        FailedSendsException first = null;
+        for (UnseenFailures failures : all) {
+            try {
+                failures.throwAll();
+            } catch (FailedSendsException e) {
+                if (first == null) {
+                    first = e;
+                } else {
+                    first.addSuppressed(e);
+                }
+            }
+        }
+        if (first != null) {
+            throw first;
+        }
     }
 
     @Override

@@ -75,7 +75,7 @@ final class Sender {
     final ListedQueues listed = new ListedQueues();
 
     private final List<PartitionQueue> active = new ArrayList<>();
-    private final LateFailures lateFailures = new LateFailures();
+    private final UnseenFailures unseen;
     private final MessageWriter writer = new MessageWriter();
     private final MessageReader reader = new MessageReader();
     private final Flushes flushes;
@@ -115,6 +115,12 @@ final class Sender {
                 ? null
                 : new ProducerTransactions(config, context, identity, () -> isIdle() && isFlushed.getAsBoolean());
         this.flushes = flushes;
+        this.unseen = new UnseenFailures(context.clock());
+    }
+
+    /** Any thread. */
+    UnseenFailures unseen() {
+        return unseen;
     }
 
     /** Returns null unless the producer has a transactional id. */
@@ -158,7 +164,7 @@ final class Sender {
         nowNs = now;
         listed.moveTo(active, metadata.mark());
         pool.trim(now);
-        lateFailures.tick(now);
+        unseen.tick(now);
         if (active.isEmpty()) {
             return 0;
         }
@@ -518,7 +524,11 @@ final class Sender {
         queue.window().removeFirst();
         try {
             first.countIn(agent.metrics(), nowNs);
-            lateFailures.check(first, nowNs);
+            // With acks NONE, the send has completed before, and its thread is no longer known.
+            final TidemarkException late = first.unreportedFailure();
+            if (late != null) {
+                unseen.add(UnseenFailures.NO_THREAD, queue.topic(), late, first.failedCount());
+            }
         } finally {
             first.report(queue.topic(), queue.partition(), agent);
             queue.completed(first);
@@ -533,7 +543,6 @@ final class Sender {
             failBatches(queue, failure);
         }
         active.clear();
-        lateFailures.log();
     }
 
     private int failBatches(PartitionQueue queue, TidemarkException failure) {

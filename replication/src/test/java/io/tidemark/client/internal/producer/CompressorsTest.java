@@ -89,7 +89,7 @@ class CompressorsTest {
             assertFalse(started.isEmpty());
 
             // The close finds a batch in the middle of its compression, or just before or after it.
-            var large = producer.send("t", null, new byte[8 << 20]);
+            var large = producer.send("t", null, new byte[8 << 20]).exceptionally(closed -> null);
             client.close(Duration.ZERO);
             Await.until(
                     () -> "the end of the thread",

@@ -15,6 +15,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
@@ -122,7 +123,7 @@ class InvalidRecordTest {
                 .toList();
         try (Producer producer = client.producer(lingering().build())) {
             final var sends = records.stream().map(producer::send).toList();
-            producer.flush();
+            assertThrows(FailedSendsException.class, producer::flush);
             check(
                     records,
                     sends,
@@ -148,7 +149,7 @@ class InvalidRecordTest {
                 client.producer(lingering().compression(compression).build())) {
             final var sends = records.stream().map(producer::send).toList();
             client.admin().alterTopic(topic, Map.of("max.message.bytes", "2000"));
-            producer.flush();
+            assertThrows(FailedSendsException.class, producer::flush);
             check(
                     records,
                     sends,

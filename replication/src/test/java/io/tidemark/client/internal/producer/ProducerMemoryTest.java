@@ -143,7 +143,7 @@ class ProducerMemoryTest {
         MutableDirectBuffer value = Buffers.wrap(new byte[1]);
         blockClientThread();
         assertEquals(512, countUntilFull("bufferBytes", () -> {
-            var unused = withFutures.send("t", null, new byte[1]);
+            var unused = withFutures.send("t", null, new byte[1]).exceptionally(closed -> null);
         }));
         assertTrue(countUntilFull("bufferBytes", () -> withCallback.sendBuffer("t", value, 0, 1, shared)) > 5000);
     }
@@ -154,7 +154,8 @@ class ProducerMemoryTest {
         List<ProducerRecord> records = List.of(new ProducerRecord("t", new byte[1]));
         cluster.on(() -> cluster.frozen = 1);
         int count = countUntilFull("bufferBytes", () -> {
-            var unused = producer.appendIf("t", 0, AppendCondition.atOffset(0), records);
+            var unused = producer.appendIf("t", 0, AppendCondition.atOffset(0), records)
+                    .exceptionally(closed -> null);
         });
         assertTrue(count > 1000 && count < 3000, "count=" + count);
     }

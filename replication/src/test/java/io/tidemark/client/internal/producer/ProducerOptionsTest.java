@@ -9,6 +9,7 @@ import io.tidemark.client.Acks;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.ClientConfig;
+import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.Partitioner;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
@@ -168,7 +169,7 @@ class ProducerOptionsTest {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
         Producer producer = client.producer();
         CompletableFuture<RecordPosition> send = producer.send("t", null, new byte[1]);
-        producer.close(Duration.ofMillis(50));
+        assertThrows(FailedSendsException.class, () -> producer.close(Duration.ofMillis(50)));
         assertInstanceOf(ClientClosedException.class, failure(send));
         assertEquals(List.of("t"), client.admin().listTopics());
     }

@@ -13,6 +13,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.DeliveryTimeoutException;
+import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.NotEnoughReplicasException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
@@ -470,6 +471,9 @@ class ProducerTest {
         assertEquals(
                 ErrorCode.INVALID_REQUEST,
                 failure(producer.send("t", 0, null, bytes(2))).reason());
+        assertEquals(
+                ErrorCode.INVALID_REQUEST,
+                assertThrows(FailedSendsException.class, producer::close).reason());
     }
 
     @Test
@@ -526,7 +530,7 @@ class ProducerTest {
         await(
                 "the senders wait",
                 () -> senders.stream().allMatch(sender -> sender.getState() == Thread.State.TIMED_WAITING));
-        client.close(Duration.ZERO);
+        assertThrows(FailedSendsException.class, () -> client.close(Duration.ZERO));
         ends.forEach(end -> assertInstanceOf(ClientClosedException.class, Await.value(end)));
     }
 
@@ -568,7 +572,8 @@ class ProducerTest {
                 resumeAfterHandover.join();
             });
             Await.until(() -> "a callback", () -> isHeldUp.getCount() == 0);
-            final CompletableFuture<RecordPosition> inFlight = producer.send("t", 1, null, bytes(1));
+            final CompletableFuture<RecordPosition> inFlight =
+                    producer.send("t", 1, null, bytes(1)).whenComplete((position, failure) -> {});
             final List<Thread> closers = new ArrayList<>();
             final List<CompletableFuture<Boolean>> areSettled = new ArrayList<>();
             for (int i = 0; i < 2; i++) {
@@ -599,7 +604,7 @@ class ProducerTest {
         cluster.on(() -> cluster.script = (broker, partition, batch) -> Act.IGNORE);
         final Producer producer = client.producer(small().build());
         final CompletableFuture<RecordPosition> future = producer.send("t", 0, null, bytes(1));
-        client.close(Duration.ZERO);
+        assertThrows(FailedSendsException.class, () -> client.close(Duration.ZERO));
         assertTrue(future.isDone());
         assertInstanceOf(ClientClosedException.class, failure(future));
         assertThrows(ClientClosedException.class, () -> producer.send("t", 0, null, bytes(1)));
