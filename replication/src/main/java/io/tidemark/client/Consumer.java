@@ -214,8 +214,10 @@ public interface Consumer extends AutoCloseable {
     Map<TopicPartition, Long> beginningOffsets(Collection<TopicPartition> partitions);
 
     /**
-     * Queries the high watermarks of any partitions, assigned or not. This is not a read barrier: a leader that was
-     * replaced without knowing it reports an end below acknowledged records. Use {@link #readBarrier} to cover them.
+     * Queries up to where any partitions can be read, assigned or not: the high watermark, or with {@link
+     * IsolationLevel#READ_COMMITTED} the start of the oldest open transaction. This is not a read barrier: a leader
+     * that was replaced without knowing it reports an end below acknowledged records. Use {@link #readBarrier} to cover
+     * them.
      */
     Map<TopicPartition, Long> endOffsets(Collection<TopicPartition> partitions);
 

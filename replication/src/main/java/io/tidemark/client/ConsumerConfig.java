@@ -245,7 +245,7 @@ public record ConsumerConfig(
             return this;
         }
 
-        /** Sets which records of transactions are read; default {@link IsolationLevel#READ_UNCOMMITTED}. */
+        /** Sets which records of transactions are read; default {@link IsolationLevel#READ_COMMITTED}. */
         public Builder isolationLevel(IsolationLevel value) {
             isolationLevel = Objects.requireNonNull(value, "isolationLevel");
             return this;

@@ -4,6 +4,6 @@ package io.tidemark.client;
 public enum IsolationLevel {
     /** All replicated records, including those of open and aborted transactions. */
     READ_UNCOMMITTED,
-    /** Only those of committed transactions. A partition is read up to its oldest open transaction. */
+    /** Only those of committed transactions. A partition is read up to its oldest open transaction. The default. */
     READ_COMMITTED
 }

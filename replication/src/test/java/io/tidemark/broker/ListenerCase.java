@@ -106,7 +106,7 @@ abstract class ListenerCase {
     /** Returns the committed records of a topic, once it has no open transaction. */
     static List<ConsumedRecord> read(Client client, String topic) {
         List<ConsumedRecord> records = new ArrayList<>();
-        try (Consumer all = client.consumer();
+        try (Consumer all = client.consumer(TransactionCase.uncommitted());
                 Consumer consumer = client.consumer(TransactionCase.committed().build())) {
             consumer.assign(topic);
             Map<TopicPartition, Long> ends = all.endOffsets(consumer.assignment());

@@ -56,7 +56,11 @@ abstract class TransactionCase {
     }
 
     static ConsumerConfig.Builder committed() {
-        return ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_COMMITTED);
+        return ConsumerConfig.builder();
+    }
+
+    static ConsumerConfig uncommitted() {
+        return ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).build();
     }
 
     /** Sends each value to the partition, and waits until all are stored. */

@@ -61,7 +61,7 @@ class TransactionsTest extends TransactionCase {
             assertEquals(List.of(), read("out", 1));
             assertEquals(
                     List.of("a", "aborted", "b", "c", "d"),
-                    read(ConsumerConfig.builder().build(), "out", 0));
+                    read(uncommitted(), "out", 0));
             consumer.assign(List.of(OUT));
             consumer.seekToEnd();
             assertEquals(4, consumer.position(OUT));

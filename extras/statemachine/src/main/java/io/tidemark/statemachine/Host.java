@@ -4,6 +4,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.log.thread.Headroom;
 import io.tidemark.log.thread.Runner;
@@ -65,8 +66,9 @@ final class Host<C, R> {
         this.ownsClient = ownsClient;
         this.machine = machine;
         this.context = new HostContext(settings, client, this::isHostThread);
+        // A host skips all records of transactions, so an open one must not hold it up.
         this.consumer = client.consumer(
-                ConsumerConfig.builder().maxPollRecords(POLL_RECORDS).build());
+                ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).maxPollRecords(POLL_RECORDS).build());
         this.submissions = new Submissions<>(context, machine);
         this.reads = new Reads(context, consumer);
         this.duties = new Duties<>(

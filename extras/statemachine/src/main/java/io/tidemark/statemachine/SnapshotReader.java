@@ -2,6 +2,7 @@ package io.tidemark.statemachine;
 
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.RecordView;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.client.TidemarkException;
@@ -41,7 +42,7 @@ final class SnapshotReader implements AutoCloseable {
         this.onProgress = onProgress;
         this.partition = host.settings.snapshots();
         this.consumer = host.client.consumer(
-                ConsumerConfig.builder().maxPollRecords(POLL_RECORDS).build());
+                ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).maxPollRecords(POLL_RECORDS).build());
     }
 
     long startOf(TopicPartition either) {

@@ -120,8 +120,10 @@ final class LatestRecordsCommandTest {
             writer.beginTransaction();
             send(writer, "orders", 0, 30, 30);
 
-            assertEquals(numbers(26, 31), succeed("consume orders --last 5"));
+            assertEquals(numbers(26, 31), succeed("consume orders --last 5 --read-uncommitted"));
+            assertEquals(numbers(5, 10), succeed("consume orders --last 5"));
             assertEquals(numbers(5, 10), succeed("consume orders --last 5 --read-committed"));
+            assertFails("consume orders --read-committed --read-uncommitted", 2, "specify either");
         }
     }
 

@@ -149,7 +149,7 @@ public final class ClientSetting {
             .describedAs("The rack that `NEAREST` prefers. A consumer that reads from the leader ignores it,"
                     + " with a warning"));
     public static final Setting<IsolationLevel> ISOLATION_LEVEL =
-            add(CONSUMER.define("isolation.level", IsolationLevel.READ_UNCOMMITTED)
+            add(CONSUMER.define("isolation.level", IsolationLevel.READ_COMMITTED)
                     .setBy("isolationLevel")
                     .describedAs("Which records of transactions are read"));
 

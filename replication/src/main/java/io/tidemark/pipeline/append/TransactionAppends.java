@@ -118,7 +118,7 @@ public final class TransactionAppends {
                             + " partition={}, producerId={}, firstOffset={}, logEndOffset={}; if this partition has"
                             + " lost records, the transaction may have committed. Committed reads now skip the"
                             + " producer's records between these offsets, and compaction deletes them."
-                            + " A consumer without read_committed gets them until then",
+                            + " A consumer with read_uncommitted gets them until then",
                     partition.log.partition(),
                     wanted.producerId(),
                     wanted.firstOffset(),

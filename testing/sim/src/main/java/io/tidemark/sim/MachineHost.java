@@ -6,6 +6,7 @@ import static io.tidemark.sim.MachineWorkload.SNAPSHOTS;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
@@ -116,7 +117,7 @@ final class MachineHost extends SimProcess implements Replica.Events {
                 .blockTimeout(Duration.ZERO)
                 .deliveryTimeout(Duration.ofMillis(world.parameters().deliveryMs()))
                 .build());
-        consumer = client.consumer(ConsumerConfig.builder().build());
+        consumer = client.consumer(ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).build());
         counter = new MachineCounter(rules, workload.deployedVersion);
         replica = new Replica(counter, id, LIMITS, this);
         election = new Election(id, LEASE_NS, nowNs());

@@ -6,6 +6,7 @@ import static io.tidemark.sim.MachineWorkload.SNAPSHOTS;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.internal.SteppedClient;
 import io.tidemark.statemachine.core.Agreement;
@@ -62,7 +63,7 @@ final class MachineSnapshots {
     private final class Scan {
         final NavigableMap<Long, byte[]> records = new TreeMap<>();
         private final Consumer consumer =
-                client.consumer(ConsumerConfig.builder().build());
+                client.consumer(ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).build());
         private @Nullable CompletableFuture<Long> end;
 
         /** Continues a pass, and returns its result at the end. */

@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
         name = "consume",
         description = {
             "Prints the value of each record of a topic, one per line; with --last, only the latest records.",
-            "By default it also prints the records of aborted and open transactions; --read-committed leaves them out.",
+            "It prints the records of a transaction only once that has committed, and waits at an open one.",
             "Stops after --max records, after --timeout without a record, or on Ctrl-C."
         })
 public final class ConsumeCommand extends ClientCommand implements Runnable {
@@ -97,7 +97,10 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
             description = "Stop after this long without a record, such as 5, 500ms or 2m.")
     private @Nullable Double timeoutSeconds;
 
-    @Option(names = "--read-committed", description = "Print the records of a transaction only once it has committed.")
+    @Option(names = "--read-uncommitted", description = "Also print the records of aborted and open transactions.")
+    private boolean readsUncommitted;
+
+    @Option(names = "--read-committed", description = "Leave those out (the default), whatever --command-config says.")
     private boolean readsCommitted;
 
     @Option(
@@ -214,8 +217,10 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
         } else if (group != null) {
             properties.setProperty("group.id", group);
         }
-        if (readsCommitted) {
-            properties.setProperty("isolation.level", "read_committed");
+        if (readsCommitted && readsUncommitted) {
+            throw usageError("specify either --read-committed or --read-uncommitted");
+        } else if (readsCommitted || readsUncommitted) {
+            properties.setProperty("isolation.level", readsCommitted ? "read_committed" : "read_uncommitted");
         }
         if (rack != null) {
             properties.setProperty("client.rack", rack);

@@ -73,7 +73,7 @@ record GroupReport(GroupDetails details, List<Row> rows, Map<TopicPartition, Lon
         Map<TopicPartition, OffsetRange> logs = new HashMap<>();
         List<TopicDescription> described = admin.describeTopics();
         ClusterDescription cluster = admin.describeCluster();
-        try (Consumer consumer = client.consumer()) {
+        try (Consumer consumer = OffsetRange.openReader(client)) {
             for (TopicDescription topic : described) {
                 if (!topics.contains(topic.name())) {
                     continue;

@@ -65,7 +65,7 @@ final class GroupResetOffsetsCommand extends ClientCommand implements Runnable {
         }
         Target target = target();
         try (Client client = cluster.connect();
-                Consumer consumer = client.consumer()) {
+                Consumer consumer = OffsetRange.openReader(client)) {
             Admin admin = client.admin();
             // Only an explicit topic can create a group.
             Map<TopicPartition, OffsetAndMetadata> previous = topics.isEmpty()

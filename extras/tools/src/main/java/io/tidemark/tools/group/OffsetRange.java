@@ -1,6 +1,9 @@
 package io.tidemark.tools.group;
 
+import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.system.CommandFailure;
 import java.util.Collection;
@@ -10,6 +13,11 @@ import java.util.Objects;
 
 /** The log start offset and the high watermark of a partition. */
 record OffsetRange(TopicPartition name, long start, long end) {
+    /** Opens a consumer for which a range also covers the records of open transactions, as a group's lag does. */
+    static Consumer openReader(Client client) {
+        return client.consumer(ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).build());
+    }
+
     static Map<TopicPartition, OffsetRange> read(Consumer consumer, Collection<TopicPartition> partitions) {
         Map<TopicPartition, Long> starts = consumer.beginningOffsets(partitions);
         Map<TopicPartition, OffsetRange> ranges = new HashMap<>();
