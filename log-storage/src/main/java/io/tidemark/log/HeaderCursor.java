@@ -2,7 +2,7 @@ package io.tidemark.log;
 
 import io.tidemark.log.format.Varint;
 import io.tidemark.log.memory.Buffers;
-import java.nio.charset.StandardCharsets;
+import io.tidemark.log.memory.Utf8;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -92,9 +92,18 @@ public final class HeaderCursor {
         return valueLength;
     }
 
-    /** Returns the key, decoded as UTF-8 with replacement characters for malformed input. */
+    /**
+     * Returns the key as text.
+     *
+     * @throws IllegalStateException if it is not UTF-8
+     */
     public String key() {
-        return new String(RecordCursor.copyOf(buffer, keyOffset, keyLength), StandardCharsets.UTF_8);
+        return Utf8.decodeHeaderKey(keyBytes());
+    }
+
+    /** Returns a copy of the key's bytes. */
+    public byte[] keyBytes() {
+        return RecordCursor.copyOf(buffer, keyOffset, keyLength);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.tidemark.log;
 
+import io.tidemark.log.memory.Utf8;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -8,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A copy of a record. Immutable and thread-safe provided that its arrays are not modified. */
 public final class LogRecord {
-    /** A record header. Immutable and thread-safe provided that its array is not modified. */
+    /** A record header. Immutable and thread-safe provided that its arrays are not modified. */
     public static final class Header {
-        private final String key;
+        private final byte[] key;
         private final byte @Nullable [] value;
 
         /**
@@ -18,13 +19,22 @@ public final class LogRecord {
          *
          * @param value null when it has none
          */
-        Header(String key, byte @Nullable [] value) {
+        Header(byte[] key, byte @Nullable [] value) {
             this.key = key;
             this.value = value;
         }
 
-        /** Returns the key, which may be empty. */
+        /**
+         * Returns the key as text, which may be empty.
+         *
+         * @throws IllegalStateException if it is not UTF-8
+         */
         public String key() {
+            return Utf8.decodeHeaderKey(key);
+        }
+
+        /** Returns the header's own array with the bytes of the key. */
+        public byte[] keyBytes() {
             return key;
         }
 
@@ -39,7 +49,7 @@ public final class LogRecord {
 
         @Override
         public String toString() {
-            return key + ":" + (value == null ? -1 : value.length);
+            return Utf8.describe(key) + ":" + (value == null ? -1 : value.length);
         }
     }
 
@@ -99,7 +109,7 @@ public final class LogRecord {
     long heapBytes() {
         long bytes = heapBytes(key) + heapBytes(value);
         for (final Header header : headers) {
-            bytes += OBJECT_BYTES + header.key.length() + heapBytes(header.value);
+            bytes += OBJECT_BYTES + header.key.length + heapBytes(header.value);
         }
         return bytes;
     }
@@ -115,7 +125,7 @@ public final class LogRecord {
         final List<Header> copies = new ArrayList<>();
         final HeaderCursor headers = cursor.headers();
         while (headers.next()) {
-            copies.add(new Header(headers.key(), headers.value()));
+            copies.add(new Header(headers.keyBytes(), headers.value()));
         }
         return List.copyOf(copies);
     }

@@ -2,7 +2,9 @@ package io.tidemark.log;
 
 import io.tidemark.log.format.Varint;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.memory.Utf8;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.agrona.DirectBuffer;
@@ -115,20 +117,30 @@ public final class RecordHeaders {
 
     /** Returns whether a header has this key. */
     public boolean contains(String key) {
+        final byte[] wanted = key.getBytes(StandardCharsets.UTF_8);
         final HeaderCursor header = new HeaderCursor().wrap(bytes, 0, count);
         while (header.next()) {
-            if (header.key().equals(key)) {
+            if (Arrays.equals(header.keyBytes(), wanted)) {
                 return true;
             }
         }
         return false;
     }
 
-    /** Passes the key and a copy of the value of each header to an action, in order. A value may be null. */
+    /**
+     * Passes the key and a copy of the value of each header to an action, in order. A value may be null.
+     *
+     * @throws IllegalStateException at a key that is not UTF-8; {@link #forEachBytes} takes any
+     */
     public void forEach(BiConsumer<String, byte @Nullable []> action) {
+        forEachBytes((key, value) -> action.accept(Utf8.decodeHeaderKey(key), value));
+    }
+
+    /** Like {@link #forEach}, with a copy of the bytes of each key. */
+    public void forEachBytes(BiConsumer<byte[], byte @Nullable []> action) {
         final HeaderCursor header = new HeaderCursor().wrap(bytes, 0, count);
         while (header.next()) {
-            action.accept(header.key(), header.value());
+            action.accept(header.keyBytes(), header.value());
         }
     }
 

@@ -90,7 +90,7 @@ public final class ConsumedRecord {
     /** Returns the value of the last header with this key, or null if there is no such header or it has no value. */
     public byte @Nullable [] header(String headerKey) {
         for (int i = headers.size() - 1; i >= 0; i--) {
-            if (headers.get(i).key().equals(headerKey)) {
+            if (headers.get(i).hasKey(headerKey)) {
                 return headers.get(i).value();
             }
         }

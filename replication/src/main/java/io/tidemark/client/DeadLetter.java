@@ -102,7 +102,7 @@ public record DeadLetter(
         final Set<String> added = new HashSet<>();
         NAMES.forEach(name -> added.add(PREFIX + name));
         for (int i = headers.size() - 1; i >= 0; i--) {
-            if (added.remove(headers.get(i).key())) {
+            if (added.removeIf(headers.get(i)::hasKey)) {
                 headers.remove(i);
             }
         }

@@ -1,7 +1,6 @@
 package io.tidemark.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.tidemark.log.memory.Utf8;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,10 +25,25 @@ public interface Message<T> {
     /** Returns the group of the listener. */
     String group();
 
-    /** Returns the key as UTF-8 text, or null if there is none. */
+    /**
+     * Returns the key as text, or null if there is none.
+     *
+     * @throws IllegalStateException if the key is not UTF-8. {@link #record()} has its bytes, and {@link #forward}
+     *     sends them on
+     */
     default @Nullable String key() {
         final byte[] key = record().key();
-        return key == null ? null : new String(key, UTF_8);
+        final String text = key == null ? null : Utf8.decodeOrNull(key);
+        if (key != null && text == null) {
+            throw new IllegalStateException("the key is not UTF-8 text: record=" + record() + ", keyLength="
+                    + key.length + "; read its bytes with record().key(), or send under them with forward");
+        }
+        return text;
+    }
+
+    /** Like {@link #send(Topic, String, Object)}, under the key of this message, whatever its bytes are. */
+    default <V> void forward(Topic<V> topic, @Nullable V value) {
+        send(topic.record(null, value).withKey(record().key()));
     }
 
     /** Like {@link #send(ProducerRecord)}, for {@link Topic#record}. */

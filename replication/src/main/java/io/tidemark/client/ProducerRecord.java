@@ -65,6 +65,11 @@ public final class ProducerRecord {
         this.headers = headers;
     }
 
+    /** Returns a copy with these bytes as its key, such as those of a {@link ConsumedRecord}. They may be null. */
+    public ProducerRecord withKey(byte @Nullable [] bytes) {
+        return new ProducerRecord(topic, partition, timestamp, bytes, value, headers);
+    }
+
     /** Returns a copy for the given partition. */
     public ProducerRecord withPartition(int number) {
         return new ProducerRecord(topic, number, timestamp, key, value, headers);
@@ -83,7 +88,7 @@ public final class ProducerRecord {
     /** Returns a copy with more headers, such as those of a {@link ConsumedRecord}. */
     public ProducerRecord withHeaders(Iterable<RecordHeader> added) {
         final RecordHeaders all = headers == null ? new RecordHeaders() : headers.copy();
-        added.forEach(header -> all.add(header.key(), header.value()));
+        added.forEach(header -> all.add(header.keyBytes(), header.value()));
         return new ProducerRecord(topic, partition, timestamp, key, value, all);
     }
 

@@ -1,7 +1,10 @@
 package io.tidemark.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidemark.log.HeaderCursor;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
@@ -65,10 +68,11 @@ public interface RecordView {
 
     /** Like {@link ConsumedRecord#header}. Returns a copy, and moves the cursor of {@link #headers()}. */
     default byte @Nullable [] header(String headerKey) {
+        final byte[] wanted = headerKey.getBytes(UTF_8);
         byte[] last = null;
         final HeaderCursor cursor = headers();
         while (cursor.next()) {
-            if (cursor.key().equals(headerKey)) {
+            if (Arrays.equals(cursor.keyBytes(), wanted)) {
                 last = cursor.value();
             }
         }
@@ -82,7 +86,7 @@ public interface RecordView {
             copies = new ArrayList<>();
             final HeaderCursor cursor = headers();
             while (cursor.next()) {
-                copies.add(new RecordHeader(cursor.key(), cursor.value()));
+                copies.add(new RecordHeader(cursor.keyBytes(), cursor.value()));
             }
         }
         return new ConsumedRecord(

@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.log.memory.Utf8;
 import java.io.IOException;
 import java.util.Objects;
 
@@ -44,9 +45,16 @@ public interface ValueCodec<T> {
         return of(byte[]::clone, byte[]::clone);
     }
 
-    /** Returns the codec for text in UTF-8. */
+    /** Returns the codec for text in UTF-8. It fails to decode any other bytes. */
     static ValueCodec<String> utf8() {
-        return of(text -> text.getBytes(UTF_8), bytes -> new String(bytes, UTF_8));
+        return of(text -> text.getBytes(UTF_8), bytes -> {
+            final String text = Utf8.decodeOrNull(bytes);
+            if (text == null) {
+                throw new IOException("the value is not UTF-8 text: length=" + bytes.length
+                        + "; read it with ValueCodec.bytes(), or with a codec for its format");
+            }
+            return text;
+        });
     }
 
     /**

@@ -60,7 +60,9 @@ abstract class TransactionCase {
     }
 
     static ConsumerConfig uncommitted() {
-        return ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).build();
+        return ConsumerConfig.builder()
+                .isolationLevel(IsolationLevel.READ_UNCOMMITTED)
+                .build();
     }
 
     /** Sends each value to the partition, and waits until all are stored. */

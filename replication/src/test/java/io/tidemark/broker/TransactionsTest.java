@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.tidemark.client.CommitFailedException;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
-import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.GroupPositions;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.Producer;
@@ -59,9 +58,7 @@ class TransactionsTest extends TransactionCase {
 
             assertEquals(List.of("a"), read("out", 0));
             assertEquals(List.of(), read("out", 1));
-            assertEquals(
-                    List.of("a", "aborted", "b", "c", "d"),
-                    read(uncommitted(), "out", 0));
+            assertEquals(List.of("a", "aborted", "b", "c", "d"), read(uncommitted(), "out", 0));
             consumer.assign(List.of(OUT));
             consumer.seekToEnd();
             assertEquals(4, consumer.position(OUT));

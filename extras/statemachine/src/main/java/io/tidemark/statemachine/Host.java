@@ -67,8 +67,10 @@ final class Host<C, R> {
         this.machine = machine;
         this.context = new HostContext(settings, client, this::isHostThread);
         // A host skips all records of transactions, so an open one must not hold it up.
-        this.consumer = client.consumer(
-                ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).maxPollRecords(POLL_RECORDS).build());
+        this.consumer = client.consumer(ConsumerConfig.builder()
+                .isolationLevel(IsolationLevel.READ_UNCOMMITTED)
+                .maxPollRecords(POLL_RECORDS)
+                .build());
         this.submissions = new Submissions<>(context, machine);
         this.reads = new Reads(context, consumer);
         this.duties = new Duties<>(

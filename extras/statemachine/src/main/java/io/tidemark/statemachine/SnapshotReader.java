@@ -41,8 +41,10 @@ final class SnapshotReader implements AutoCloseable {
         this.checkRunning = checkRunning;
         this.onProgress = onProgress;
         this.partition = host.settings.snapshots();
-        this.consumer = host.client.consumer(
-                ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).maxPollRecords(POLL_RECORDS).build());
+        this.consumer = host.client.consumer(ConsumerConfig.builder()
+                .isolationLevel(IsolationLevel.READ_UNCOMMITTED)
+                .maxPollRecords(POLL_RECORDS)
+                .build());
     }
 
     long startOf(TopicPartition either) {

@@ -1,6 +1,8 @@
 package io.tidemark.tools;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.BatchBuilder;
@@ -68,6 +70,29 @@ class LogDumpCommandTest {
         assertEquals(
                 "  offset=2 timestamp=1000 headers=[] key=null value=null",
                 run.outLines().get(2));
+    }
+
+    @Test
+    void shouldShowBytesThatAreNotTextAsBase64() {
+        byte[] binary = {(byte) 0xff};
+        Path directory = root.resolve("binary");
+        try (Log log = Log.open(directory)) {
+            BatchBuilder batch = new BatchBuilder(4096);
+            batch.append(5, binary, binary, new RecordHeaders().add(binary, binary));
+            log.append(batch);
+            assertArrayEquals(binary, log.read(0, 1).get(0).headers().get(0).keyBytes());
+            assertThrows(
+                    IllegalStateException.class, log.read(0, 1).get(0).headers().get(0)::key);
+        }
+
+        CommandRun text = CommandRun.of("log", "dump", "--records", directory.toString());
+        CommandRun json = CommandRun.of("log", "dump", "--records", "--json", directory.toString());
+
+        assertTrue(
+                text.out().contains("headers=[base64:/w===base64:/w==] keyBase64=/w== valueBase64=/w=="),
+                text.describe());
+        String fields = "\"keyBase64\":\"/w==\",\"valueBase64\":\"/w==\"}";
+        assertTrue(json.out().contains("[{" + fields + "]," + fields), json.describe());
     }
 
     @Test

@@ -1,5 +1,5 @@
 /**
- * Creates buffers. Other code works against the buffer interfaces of Agrona.
+ * Creates buffers, and decodes text. Other code works against the buffer interfaces of Agrona.
  *
  * <p>Internal: not part of the API.
  */

@@ -117,7 +117,9 @@ final class MachineHost extends SimProcess implements Replica.Events {
                 .blockTimeout(Duration.ZERO)
                 .deliveryTimeout(Duration.ofMillis(world.parameters().deliveryMs()))
                 .build());
-        consumer = client.consumer(ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).build());
+        consumer = client.consumer(ConsumerConfig.builder()
+                .isolationLevel(IsolationLevel.READ_UNCOMMITTED)
+                .build());
         counter = new MachineCounter(rules, workload.deployedVersion);
         replica = new Replica(counter, id, LIMITS, this);
         election = new Election(id, LEASE_NS, nowNs());

@@ -62,8 +62,9 @@ final class MachineSnapshots {
     /** Repeated passes over the topic. */
     private final class Scan {
         final NavigableMap<Long, byte[]> records = new TreeMap<>();
-        private final Consumer consumer =
-                client.consumer(ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).build());
+        private final Consumer consumer = client.consumer(ConsumerConfig.builder()
+                .isolationLevel(IsolationLevel.READ_UNCOMMITTED)
+                .build());
         private @Nullable CompletableFuture<Long> end;
 
         /** Continues a pass, and returns its result at the end. */

@@ -327,7 +327,9 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
         if (withHeaders) {
             String separator = "";
             for (RecordHeader header : record.headers()) {
-                out.print(separator + header.key() + "=");
+                out.print(separator);
+                write(out, header.keyBytes());
+                out.write('=');
                 write(out, header.value());
                 separator = ",";
             }

@@ -1,12 +1,11 @@
 package io.tidemark.tools.console;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.DeadLetter;
 import io.tidemark.client.internal.listener.StoredRecords;
+import io.tidemark.log.memory.Utf8;
 import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.ClientCommand;
 import java.io.IOException;
@@ -49,7 +48,7 @@ final class DeadLettersListCommand extends ClientCommand implements Runnable {
         byte[] key = record.key();
         out().println("partition=" + record.partition() + " offset=" + record.offset() + " time="
                 + Instant.ofEpochMilli(record.timestamp()) + " key="
-                + (key == null ? "-" : LogText.escape(new String(key, UTF_8))) + " "
+                + (key == null ? "-" : LogText.escape(Utf8.describe(key))) + " "
                 + letter.map(DeadLettersListCommand::describe).orElse("origin=-"));
     }
 

@@ -167,8 +167,7 @@ final class LatestRecords {
                 + length(record.key())
                 + length(record.value())
                 + record.headers().stream()
-                        .mapToLong(
-                                header -> RECORD_OVERHEAD_BYTES + header.key().length() + length(header.value()))
+                        .mapToLong(header -> RECORD_OVERHEAD_BYTES + header.keyBytes().length + length(header.value()))
                         .sum();
     }
 

@@ -3,12 +3,10 @@ package io.tidemark.tools.console;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.RecordHeader;
+import io.tidemark.log.memory.Utf8;
 import io.tidemark.tools.cli.JsonText;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** Prints records as JSON, one per line. */
@@ -32,7 +30,7 @@ final class RecordJson {
             json.writeArrayFieldStart("headers");
             for (RecordHeader header : record.headers()) {
                 json.writeStartObject();
-                json.writeStringField("key", header.key());
+                writeBytes(json, "key", header.keyBytes());
                 writeBytes(json, "value", header.value());
                 json.writeEndObject();
             }
@@ -47,14 +45,10 @@ final class RecordJson {
             json.writeNullField(name);
             return;
         }
-        try {
-            json.writeStringField(
-                    name,
-                    StandardCharsets.UTF_8
-                            .newDecoder()
-                            .decode(ByteBuffer.wrap(bytes))
-                            .toString());
-        } catch (CharacterCodingException e) {
+        String text = Utf8.decodeOrNull(bytes);
+        if (text != null) {
+            json.writeStringField(name, text);
+        } else {
             json.writeBinaryField(name + "Base64", bytes);
         }
     }

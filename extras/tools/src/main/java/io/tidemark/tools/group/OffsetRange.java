@@ -15,7 +15,9 @@ import java.util.Objects;
 record OffsetRange(TopicPartition name, long start, long end) {
     /** Opens a consumer for which a range also covers the records of open transactions, as a group's lag does. */
     static Consumer openReader(Client client) {
-        return client.consumer(ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).build());
+        return client.consumer(ConsumerConfig.builder()
+                .isolationLevel(IsolationLevel.READ_UNCOMMITTED)
+                .build());
     }
 
     static Map<TopicPartition, OffsetRange> read(Consumer consumer, Collection<TopicPartition> partitions) {

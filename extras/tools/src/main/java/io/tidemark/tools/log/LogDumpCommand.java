@@ -27,7 +27,9 @@ final class LogDumpCommand extends Subcommand implements Callable<Integer> {
             description = "A .log or index file, a partition directory, or a data directory.")
     private Path path = Path.of("");
 
-    @Option(names = "--records", description = "Show the records of each batch too.")
+    @Option(
+            names = "--records",
+            description = "Show the records of each batch too. What is not UTF-8 is shown as base64.")
     private boolean records;
 
     @Option(names = "--indexes", description = "Show the indexes and summaries of the segments too.")

@@ -174,7 +174,9 @@ final class TransactionLoad implements AutoCloseable {
     private Map<TopicPartition, Long> endOffsets(List<String> topics) {
         Map<TopicPartition, Long> ends = new HashMap<>();
         for (String topic : topics) {
-            try (Consumer consumer = client.consumer(ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED).build())) {
+            try (Consumer consumer = client.consumer(ConsumerConfig.builder()
+                    .isolationLevel(IsolationLevel.READ_UNCOMMITTED)
+                    .build())) {
                 consumer.assign(topic);
                 ends.putAll(consumer.endOffsets(consumer.assignment()));
             }

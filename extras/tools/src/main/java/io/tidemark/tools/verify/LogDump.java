@@ -1,13 +1,16 @@
 package io.tidemark.tools.verify;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -202,16 +205,40 @@ public final class LogDump {
             if (isAborted) {
                 fields.put("aborted", true);
             }
-            fields.put("key", text(record.key()));
-            fields.put("value", text(record.value()));
+            for (Content content : List.of(Content.of("key", record.key()), Content.of("value", record.value()))) {
+                fields.put(content.name(), content.text());
+            }
             print("  ", fields);
         }
     }
 
-    private static @Nullable String text(@Nullable ByteBuffer bytes) {
-        return bytes == null
-                ? null
-                : StandardCharsets.UTF_8.decode(bytes.duplicate()).toString();
+    /** Bytes as text, or as base64 under a name that says so. A dump may be all that remains of a record. */
+    private record Content(String name, @Nullable String text) {
+        private static final String BASE64 = "Base64";
+
+        static Content of(String name, @Nullable ByteBuffer bytes) {
+            if (bytes == null) {
+                return new Content(name, null);
+            }
+            try {
+                return new Content(
+                        name, UTF_8.newDecoder().decode(bytes.duplicate()).toString());
+            } catch (CharacterCodingException binary) {
+                return new Content(
+                        name + BASE64,
+                        UTF_8.decode(Base64.getEncoder().encode(bytes.duplicate()))
+                                .toString());
+            }
+        }
+
+        void appendField(StringBuilder line) {
+            appendJson(quote(line, name).append(':'), text);
+        }
+
+        @Nullable
+        String withoutName() {
+            return name.endsWith(BASE64) ? "base64:" + text : text;
+        }
     }
 
     private void print(Map<String, Object> fields) {
@@ -240,9 +267,9 @@ public final class LogDump {
             String separator = "";
             for (Object each : list) {
                 if (each instanceof LoggedRecord.Header header) {
-                    quote(line.append(separator).append("{\"key\":"), header.key())
-                            .append(",\"value\":");
-                    appendJson(line, text(header.value()));
+                    Content.of("key", header.key())
+                            .appendField(line.append(separator).append('{'));
+                    Content.of("value", header.value()).appendField(line.append(','));
                     line.append('}');
                     separator = ",";
                 }
@@ -259,7 +286,10 @@ public final class LogDump {
             String separator = "";
             for (Object each : list) {
                 if (each instanceof LoggedRecord.Header header) {
-                    line.append(separator).append(header.key()).append('=').append(text(header.value()));
+                    line.append(separator)
+                            .append(Content.of("key", header.key()).withoutName())
+                            .append('=')
+                            .append(Content.of("value", header.value()).withoutName());
                     separator = " ";
                 }
             }

@@ -22,8 +22,8 @@ public record LoggedRecord(
     /**
      * One header of a record.
      *
-     * @param key UTF-8
+     * @param key the bytes, which should be UTF-8
      * @param value the bytes, or null if it has none
      */
-    public record Header(String key, @Nullable ByteBuffer value) {}
+    public record Header(ByteBuffer key, @Nullable ByteBuffer value) {}
 }

@@ -2,7 +2,6 @@ package io.tidemark.tools.verify;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -83,8 +82,7 @@ public final class RecordWalk {
             if (key == null) {
                 throw corrupt("a header has no key: record=" + read + ", header=" + i);
             }
-            headers.add(
-                    new LoggedRecord.Header(StandardCharsets.UTF_8.decode(key).toString(), readBytes()));
+            headers.add(new LoggedRecord.Header(key, readBytes()));
         }
         return headers;
     }

@@ -42,9 +42,7 @@ record History(ConsumedRecord original, int attempts, long failedAtMs, long dela
                 Long.parseLong(fields.group(5)),
                 copy.key(),
                 copy.value(),
-                copy.headers().stream()
-                        .filter(header -> !header.key().equals(HEADER))
-                        .toList());
+                copy.headers().stream().filter(header -> !header.hasKey(HEADER)).toList());
         return new History(
                 original,
                 Integer.parseInt(fields.group(6)),

@@ -113,8 +113,8 @@ public final class Resend {
         // The id's checksum covers the topic, which may be another one now.
         Optional<RecordHeader> id = OutboxId.of(failed).map(known -> known.toHeader(copy));
         List<RecordHeader> others = headers.stream()
-                .filter(header -> !header.key().equals(DeadLetter.Origin.HEADER))
-                .map(header -> header.key().equals(OutboxId.HEADER) ? id.orElse(header) : header)
+                .filter(header -> !header.hasKey(DeadLetter.Origin.HEADER))
+                .map(header -> header.hasKey(OutboxId.HEADER) ? id.orElse(header) : header)
                 .toList();
         return DeadLetter.Origin.of(failed).addTo(copy.withHeaders(others));
     }

@@ -20,7 +20,7 @@ public final class RecordSizes {
         for (int i = 0; i < headers.size(); i++) {
             bytes += OBJECT_BYTES
                     + length(headers.get(i).value())
-                    + headers.get(i).key().length();
+                    + headers.get(i).keyBytes().length;
         }
         return bytes;
     }
