@@ -330,7 +330,7 @@ public final class FetchService {
                 nowNs);
         if (result == FetchCheck.OK) {
             partition.followers().onFetch(entry.session.broker, entry.fetchOffset);
-            partition.onReplicated();
+            partition.onReplicated(leader.state().leader().incarnation());
         }
         return switch (result) {
             // A follower without space gets no data. The error makes it back off and report again.

@@ -32,7 +32,8 @@ public final class ServedPartition {
     private @Nullable FollowedPartition followed;
     private int leaderEpoch = -1;
 
-    private boolean hasReplicated;
+    /** The incarnation of this broker in the last fetch between this replica and another one, or -1. */
+    private long replicatedIncarnation = -1;
 
     /** Replaced by a truncation, which invalidates what is known of the log's transactions. */
     private Object history = new Object();
@@ -86,13 +87,18 @@ public final class ServedPartition {
     }
 
     /** Notes that a fetch between this replica and another one has succeeded, in either role. */
-    public void onReplicated() {
-        hasReplicated = true;
+    public void onReplicated(long incarnation) {
+        replicatedIncarnation = incarnation;
     }
 
     /** Returns false if the replica has been alone since its log was opened. */
     public boolean hasReplicated() {
-        return hasReplicated;
+        return replicatedIncarnation >= 0;
+    }
+
+    /** Returns false if the replica has been alone since its broker registered with this incarnation. */
+    public boolean hasReplicatedAs(long incarnation) {
+        return replicatedIncarnation == incarnation;
     }
 
     /** Returns null unless this broker is a follower. */

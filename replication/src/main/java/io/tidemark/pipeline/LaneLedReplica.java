@@ -69,6 +69,12 @@ record LaneLedReplica(
     }
 
     @Override
+    public boolean leadsAloneSinceRegistration() {
+        PartitionState state = leader.state();
+        return !state.hasMinIsr() && !partition.served.hasReplicatedAs(state.leader().incarnation());
+    }
+
+    @Override
     public long startRound() {
         return lane.barriers.startRound(partition.served, leader);
     }

@@ -277,6 +277,12 @@ final class GroupPartition {
         if (!replica.mayAcknowledge()) {
             return error(ErrorCode.NOT_COORDINATOR, "the coordinator has lost its coordination session");
         }
+        // A consumer that got an old offset, or none, would handle its records again (R17a).
+        if (request instanceof GroupRequest.FetchOffsets && replica.leadsAloneSinceRegistration()) {
+            return error(
+                    ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                    "an absent broker may have newer offsets; start the missing brokers, or lower min.isr of __groups");
+        }
         GroupReply unknown = request instanceof TransactionRequest.Add add
                 ? PartitionTransactions.checkPartitions(add, context.image().get())
                 : null;

@@ -30,6 +30,12 @@ public interface LedReplica {
     /** Returns whether a committed append may be acknowledged; see {@link LeaseRule}. */
     boolean mayAcknowledge();
 
+    /**
+     * Returns whether the ISR is below min ISR, and this replica has met no other since its broker registered. After a
+     * restore of the coordination store, its log may then be older than that of an absent broker (R17a).
+     */
+    boolean leadsAloneSinceRegistration();
+
     /** Starts a round in which the ISR confirms that this is still the leader (R22), and returns its number. */
     long startRound();
 

@@ -271,7 +271,7 @@ public final class ProgressStage {
             partition.progress.moveHighWatermark(highWatermark);
             RecordDeletion.follow(partition, reply.logStartOffset());
             partition.followed.reads().onReply(highWatermark, reply.highWatermark(), reply.logStartOffset(), nowNs);
-            partition.served.onReplicated();
+            partition.served.onReplicated(partition.append.self().incarnation());
             consumes.onHighWatermark(partition.served);
         }
         markChanged(partition);

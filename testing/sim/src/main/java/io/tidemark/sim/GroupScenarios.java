@@ -81,6 +81,17 @@ final class GroupScenarios {
         stale.open();
     }
 
+    // R17a: a coordinator that has only lost its followers has every commit.
+    void shouldReturnOffsetsFromTheLastBrokerThatRuns(Scenario scenario) {
+        SimBroker first = coordinator(scenario, ask(scenario, commit(scenario, Membership.NONE, 1)));
+        SimBroker second = scenario.replica(0, first);
+        scenario.kill(first);
+        scenario.kill(second);
+        demand("G-01", committed(scenario) == 1, "the read has the last commit");
+        scenario.start(first);
+        scenario.start(second);
+    }
+
     void shouldSkipNoRecordWhileWorkersAndBrokersFail(Scenario scenario) {
         GroupWorkload workload = new GroupWorkload(scenario.cluster, 1);
         workload.start();

@@ -3,6 +3,9 @@ package io.tidemark.sim;
 import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
 
+import io.tidemark.wire.GroupReply;
+import io.tidemark.wire.GroupRequest;
+import io.tidemark.wire.GroupRequest.Membership;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -40,6 +43,22 @@ final class StaleLeaderScenarios {
                 .checkReportedLoss();
     }
 
+    // G-01: the stale broker has the group's first commit, and not its second.
+    void shouldReturnNoOldOffsetsIfAStaleCoordinatorStartsFirst(Scenario scenario) {
+        SimBroker stale = GroupScenarios.coordinator(scenario, commitAll(scenario));
+        startFirst(scenario, stale, () -> commitAll(scenario), () -> {
+            var read = scenario.cluster.addClient().client().group(new GroupRequest.FetchOffsets(GroupScenarios.GROUP));
+            scenario.runFor(4 * SECOND_NS);
+            demand("G-01", !read.isDone(), "the read of offsets waits for the other brokers");
+        });
+        demand("G-01", GroupScenarios.committed(scenario) == 30, "the last commit is back");
+    }
+
+    private static GroupReply commitAll(Scenario scenario) {
+        return GroupScenarios.ask(
+                scenario, GroupScenarios.commit(scenario, Membership.NONE, scenario.model().committedEnd()));
+    }
+
     private static void copy(Scenario scenario, TransactionWorkload workload, SimBroker stale) {
         workload.addWorker(new SplittableRandom(Scenario.SEED));
         RollbackTopic topic = startFirst(scenario, stale, workload::awaitOffsets);
@@ -47,8 +66,13 @@ final class StaleLeaderScenarios {
         topic.checkReportedLoss();
     }
 
-    /** Returns once the store is repaired and all brokers are in sync. */
     private static RollbackTopic startFirst(Scenario scenario, SimBroker stale, Runnable awaitReaders) {
+        return startFirst(scenario, stale, awaitReaders, () -> scenario.runFor(4 * SECOND_NS));
+    }
+
+    /** Returns once the store is repaired and all brokers are in sync. */
+    private static RollbackTopic startFirst(
+            Scenario scenario, SimBroker stale, Runnable awaitReaders, Runnable whileAlone) {
         SimCluster cluster = scenario.cluster;
         RollbackTopic topic = RollbackTopic.underLoad(cluster);
         scenario.commit(20);
@@ -66,7 +90,7 @@ final class StaleLeaderScenarios {
         RestoreScenarios.restoreRunningCluster(scenario, backup);
         scenario.start(stale);
         scenario.await("the stale leader", () -> topic.state().isr().size() == 1);
-        scenario.runFor(4 * SECOND_NS);
+        whileAlone.run();
         others.forEach(scenario::start);
         RestoreScenarios.awaitRepair(scenario);
 
