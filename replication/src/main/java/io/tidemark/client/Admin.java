@@ -61,7 +61,9 @@ public interface Admin {
 
     /**
      * Increases a topic's partition count. Existing records do not move. Keys are hashed over the new count, so later
-     * records of a key may go to a different partition.
+     * records of a key may go to a different partition. The request is therefore rejected for a compacted topic that
+     * has records, and for any other topic while a group has unread records in it. Pause the producers meanwhile,
+     * because records that arrive during the call are not checked.
      *
      * @param topic the topic name
      * @param total the new partition count, greater than the current one and at most 10,000
@@ -81,6 +83,18 @@ public interface Admin {
      * @throws TidemarkException if the request is rejected
      */
     void addPartitions(String topic, int total, List<List<Integer>> assignment);
+
+    /**
+     * Like {@link #addPartitions(String, int, List)}, but also while a group has unread records. The group may then get
+     * a key's new records before its older ones. A compacted topic that has records is still rejected.
+     *
+     * @param topic the topic name
+     * @param total the new partition count
+     * @param assignment the broker ids for each new partition, or an empty list to let the controller choose
+     * @throws UnknownTopicException if the topic does not exist
+     * @throws TidemarkException if the request is rejected
+     */
+    void addPartitionsAllowingReordering(String topic, int total, List<List<Integer>> assignment);
 
     /**
      * Changes a topic's configuration without a restart. The keys are {@code min.isr} (1 to the replication factor),

@@ -100,7 +100,7 @@ class BalanceTest {
         assertEquals(held, result.copies());
         assertEquals(Map.of(1, DrainState.RETIRED), admin.drainedBrokers());
         assertRejected("drained", () -> admin.reassign(List.of(new PartitionMove("t", 0, List.of(1, 2, 3)))));
-        assertRejected("drained", () -> admin.addPartitions("t", 5, List.of(List.of(1, 2, 3))));
+        assertRejected("drained", () -> admin.addPartitionsAllowingReordering("t", 5, List.of(List.of(1, 2, 3))));
         cluster.close(1);
         Cluster.await("broker 1 to be forgotten", () -> admin.drainedBrokers().isEmpty());
         cluster.start(1);
@@ -202,7 +202,7 @@ class BalanceTest {
 
         assertEquals(0, admin.setReplicationFactor("t", 2, RUN).copies());
         awaitReplicas(Map.of(1, 2L, 2, 2L, 3, 2L));
-        admin.addPartitions("t", 4);
+        admin.addPartitionsAllowingReordering("t", 4, List.of());
         assertEquals(2, cluster.state("t", 3).assignment().size());
         assertRecords(3);
     }

@@ -387,7 +387,7 @@ class ConsumerModelTest {
         private void addPartition() {
             if (model.partitions() < 4) {
                 model.addPartition();
-                client.admin().addPartitions(topic, model.partitions(), List.of(REPLICAS));
+                client.admin().addPartitionsAllowingReordering(topic, model.partitions(), List.of(REPLICAS));
                 produce(model.partitions() - 1, 4);
                 if (!subscribes) {
                     consumer.assign(topic);

@@ -177,7 +177,7 @@ class ConsumerPositionTest extends ConsumerFixture {
             });
         }
         produce(P1, 1);
-        client.admin().addPartitions("t", 3);
+        client.admin().addPartitionsAllowingReordering("t", 3, List.of());
         produce(added, 2);
         client.admin().createTopic("u", 1, 1);
         produce(created, 4);
@@ -198,7 +198,7 @@ class ConsumerPositionTest extends ConsumerFixture {
         assertEquals(10, consumer.position(P1));
         recreate();
         read(consumer, 12);
-        client.admin().addPartitions("t", 3);
+        client.admin().addPartitionsAllowingReordering("t", 3, List.of());
         produce(new TopicPartition("t", 2), 2);
         consumer.assign("t");
         read(consumer, 2);
@@ -213,7 +213,7 @@ class ConsumerPositionTest extends ConsumerFixture {
         consumer.subscribe("t");
         read(consumer, 1);
         consumer.commit();
-        client.admin().addPartitions("t", 3);
+        client.admin().addPartitionsAllowingReordering("t", 3, List.of());
         produce(new TopicPartition("t", 2), 2);
         read(consumer, 2);
     }

@@ -186,7 +186,7 @@ class GroupConsumerTest extends ConsumerFixture {
                 assertThrows(TidemarkException.class, () -> first.poll(WAIT)).reason());
         second.close();
 
-        client.admin().addPartitions("t", 3);
+        client.admin().addPartitionsAllowingReordering("t", 3, List.of());
         Consumer third = member(config().groupInstanceId("a"));
         pollUntil(() -> third.assignment().size() == 3, third);
     }

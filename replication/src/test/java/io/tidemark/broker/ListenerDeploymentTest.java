@@ -42,7 +42,7 @@ class ListenerDeploymentTest extends ListenerCase {
     @ParameterizedTest
     @ValueSource(strings = {"plain", "transactional", "delays"})
     void shouldKeepTheOtherListenersRunning(String kind) throws InterruptedException {
-        client.admin().addPartitions("in", 6);
+        client.admin().addPartitionsAllowingReordering("in", 6, List.of());
         start(kind);
         awaitShares(6);
         Listener second = start(kind);
@@ -59,7 +59,7 @@ class ListenerDeploymentTest extends ListenerCase {
         awaitShares(3, 3);
         send(3, "taken");
         awaitHandled("kept", "taken");
-        client.admin().addPartitions("in", 8);
+        client.admin().addPartitionsAllowingReordering("in", 8, List.of());
         awaitShares(3, 4);
         send(7, "added");
         awaitHandled("kept", "taken", "added");

@@ -149,7 +149,7 @@ class ListenerStopTest extends ListenerCase {
             send(i % 2, "x".repeat(50_000));
         }
         await("a full listener", () -> new Series(small::metrics).value("listener.buffer.used.bytes") >= limit);
-        client.admin().addPartitions("in", 3);
+        client.admin().addPartitionsAllowingReordering("in", 3, List.of());
         awaitState(listener, ListenerStatus.State.JOINING);
         released.countDown();
 
@@ -171,7 +171,7 @@ class ListenerStopTest extends ListenerCase {
             handle(message);
         });
         await("the handler", () -> calls.get() == 1);
-        client.admin().addPartitions("in", 3);
+        client.admin().addPartitionsAllowingReordering("in", 3, List.of());
         await("the rebalance", () -> listener.status().partitions().size() == 3);
         send(2, "b");
         awaitHandled("b");
@@ -241,7 +241,7 @@ class ListenerStopTest extends ListenerCase {
         listener.start();
         assertEquals(1, client.listeners().size());
         awaitCommitted(0, 1);
-        client.admin().addPartitions("in", 3);
+        client.admin().addPartitionsAllowingReordering("in", 3, List.of());
         await("the rebalance", () -> listener.status().partitions().size() == 3);
         listener.stop();
         assertEquals(List.of(), client.admin().describeConsumerGroup("g").members());

@@ -181,7 +181,12 @@ class ClusterCommandsTest {
         CommandRun produced = withInput("x\n", "produce", "--topic", "placed", "--partition", "4");
         assertEquals(0, produced.exitCode(), produced.describe());
 
-        assertOneLine(on("topic", "add-partitions", "placed", "--total", "5"), "already has this many partitions");
+        on("group", "reset-offsets", "behind", "--topic", "placed", "--to", "earliest", "--execute");
+        assertOneLine(on("topic", "add-partitions", "placed", "--total", "6"), "--allow-reordering");
+        CommandRun allowed = on("topic", "add-partitions", "placed", "--total", "6", "--allow-reordering");
+        assertEquals(0, allowed.exitCode(), allowed.describe());
+
+        assertOneLine(on("topic", "add-partitions", "placed", "--total", "6"), "already has this many partitions");
         assertOneLine(on("topic", "add-partitions", "placed", "--total", "2"), "partitions cannot be removed");
         assertOneLine(on("topic", "add-partitions", "absent", "--total", "2"), "unknown topic: topic=absent");
         assertOneLine(

@@ -13,7 +13,9 @@ import io.tidemark.security.Right;
 import io.tidemark.wire.AdminCommand;
 import io.tidemark.wire.AdminOperation;
 import io.tidemark.wire.AdminSettings;
+import io.tidemark.wire.CompactedTopics;
 import io.tidemark.wire.ErrorCode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -41,7 +43,10 @@ public final class CreatePartitionsHandler implements ApiHandler<CreatePartition
         AdminExchange.forEach(
                 request.topics(),
                 CreatePartitionsTopic::name,
-                (topic, done) -> add(admin, topic, request.validateOnly(), done),
+                (topic, done) -> {
+                    admin.requireOnTopic(Right.ADMIN, topic.name());
+                    checkCompacted(call, topic, () -> add(admin, topic, request.validateOnly(), done), done);
+                },
                 (topic, outcome) -> response.results()
                         .add(new CreatePartitionsTopicResult()
                                 .setName(topic.name())
@@ -50,9 +55,28 @@ public final class CreatePartitionsHandler implements ApiHandler<CreatePartition
                 () -> call.reply(response));
     }
 
+    /** Goes on unless the request would enlarge a compacted topic that may have records. */
+    private void checkCompacted(KafkaCall call, CreatePartitionsTopic request, Runnable next, Consumer<AdminOutcome> done) {
+        TopicState topic = broker.image().topic(request.name()).orElse(null);
+        if (topic == null || topic.isInternal() || !topic.config().isCompacted() || request.count() <= topic.partitions()) {
+            next.run();
+            return;
+        }
+        List<Boolean> haveRecords = new ArrayList<>();
+        LeaderWait.readOffsets(broker, call, topic.name(), offsets -> haveRecords.add(offsets.endOffset() > offsets.logStartOffset()), () -> {
+            boolean hasRecords = haveRecords.contains(true);
+            if (hasRecords || haveRecords.size() < topic.partitions()) {
+                done.accept(new AdminOutcome(
+                        hasRecords ? Errors.POLICY_VIOLATION : Errors.LEADER_NOT_AVAILABLE,
+                        CompactedTopics.whyNotEnlarged(topic.name(), hasRecords)));
+            } else {
+                next.run();
+            }
+        });
+    }
+
     private void add(
             AdminExchange admin, CreatePartitionsTopic topic, boolean validateOnly, Consumer<AdminOutcome> done) {
-        admin.requireOnTopic(Right.ADMIN, topic.name());
         List<List<Integer>> assignment = topic.assignments() == null
                 ? List.of()
                 : topic.assignments().stream()

@@ -13,7 +13,9 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.transport.Frame;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.sbe.OffsetsReplyDecoder;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,22 +30,29 @@ public final class LeaderWait {
     private final BrokerView broker;
     private final ClientSession session;
     private final String topicName;
+    private final Consumer<OffsetsReplyDecoder> onOffsets;
     private final Runnable task;
     private final long startNs;
     private int partition;
 
-    private LeaderWait(BrokerView broker, ClientSession session, String topicName, int partition, Runnable task) {
+    private LeaderWait(BrokerView broker, ClientSession session, String topicName, int partition, Consumer<OffsetsReplyDecoder> onOffsets, Runnable task) {
         this.broker = broker;
         this.session = session;
         this.topicName = topicName;
         this.partition = partition;
+        this.onOffsets = onOffsets;
         this.task = task;
         this.startNs = broker.nowNs();
     }
 
     /** Runs the task once the partitions from {@code first} on are served, or after the timeout. */
     static void until(BrokerView broker, KafkaCall call, String topicName, int first, Runnable task) {
-        new LeaderWait(broker, call.session(), topicName, first, task).ask();
+        new LeaderWait(broker, call.session(), topicName, first, offsets -> {}, task).ask();
+    }
+
+    /** Waits likewise for all partitions, and passes on the offsets of those whose leaders report them. */
+    static void readOffsets(BrokerView broker, KafkaCall call, String topicName, Consumer<OffsetsReplyDecoder> onOffsets, Runnable task) {
+        new LeaderWait(broker, call.session(), topicName, 0, onOffsets, task).ask();
     }
 
     private void ask() {
@@ -84,9 +93,11 @@ public final class LeaderWait {
     }
 
     private void onReply(Frame frame) {
-        ErrorCode code = ErrorCode.of(broker.reader()
-                .offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength())
-                .code());
+        OffsetsReplyDecoder reply = broker.reader().offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        ErrorCode code = ErrorCode.of(reply.code());
+        if (code == ErrorCode.NONE) {
+            onOffsets.accept(reply);
+        }
         if (code == ErrorCode.UNKNOWN_TOPIC || code == ErrorCode.NOT_LEADER) {
             askLater();
         } else {

@@ -13,8 +13,8 @@ import picocli.CommandLine.Parameters;
 /** {@code tidemark topic add-partitions}. */
 @Command(
         name = "add-partitions",
-        description = "Adds partitions to a topic. Existing records do not move; keys are routed by the new "
-                + "partition count.")
+        description = "Adds partitions to a topic. Keys are then routed by the new count, so a compacted topic "
+                + "must be empty, and the groups of another topic must have read all its records.")
 final class TopicAddPartitionsCommand extends ClientCommand implements Runnable {
 
     @Parameters(paramLabel = "NAME", description = "The name of the topic.")
@@ -34,6 +34,11 @@ final class TopicAddPartitionsCommand extends ClientCommand implements Runnable 
             description = "The brokers of each new partition, the preferred leader first, such as 1:2,2:3.")
     private @Nullable Assignment assignment;
 
+    @Option(
+            names = "--allow-reordering",
+            description = "Add them although a group has unread records, which a key's new records may overtake.")
+    private boolean allowsReordering;
+
     @Option(names = "--json", description = "Print the topic as JSON.")
     private boolean json;
 
@@ -41,7 +46,12 @@ final class TopicAddPartitionsCommand extends ClientCommand implements Runnable 
     public void run() {
         try (Client client = cluster.connect()) {
             Admin admin = client.admin();
-            admin.addPartitions(name, total, assignment == null ? List.of() : assignment.brokers());
+            List<List<Integer>> brokers = assignment == null ? List.of() : assignment.brokers();
+            if (allowsReordering) {
+                admin.addPartitionsAllowingReordering(name, total, brokers);
+            } else {
+                admin.addPartitions(name, total, brokers);
+            }
             if (json) {
                 TopicDescription topic = admin.describeTopic(name);
                 TopicPrinter.json(out(), topic, null);

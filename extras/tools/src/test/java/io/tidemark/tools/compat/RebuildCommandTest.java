@@ -57,7 +57,7 @@ class RebuildCommandTest {
         try (SampleCluster cluster = new SampleCluster(root, false)) {
             Client client = cluster.start();
             SampleCluster.awaitFullIsr(client);
-            client.admin().addPartitions("orders", 4);
+            client.admin().addPartitionsAllowingReordering("orders", 4, List.of());
             client.admin()
                     .createTopic(NewTopic.builder("later")
                             .setting("retention.ms", "987654321")

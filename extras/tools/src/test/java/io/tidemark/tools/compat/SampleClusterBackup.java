@@ -67,7 +67,7 @@ final class SampleClusterBackup {
 
             SampleTable.write(client, 1);
             client.admin().deleteTopic(DELETED);
-            client.admin().addPartitions(ORDERS, 2);
+            client.admin().addPartitionsAllowingReordering(ORDERS, 2, List.of());
             client.admin().alterTopic(ORDERS, Map.of("retention.bytes", "2000000"));
             // The first two of these orders are deleted before the backup has them.
             sendOrders(client);

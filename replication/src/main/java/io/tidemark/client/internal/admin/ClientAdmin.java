@@ -158,9 +158,23 @@ public final class ClientAdmin implements Admin {
 
     @Override
     public void addPartitions(String topic, int total, List<List<Integer>> assignment) {
+        addPartitions(topic, total, assignment, false);
+    }
+
+    @Override
+    public void addPartitionsAllowingReordering(String topic, int total, List<List<Integer>> assignment) {
+        addPartitions(topic, total, assignment, true);
+    }
+
+    private void addPartitions(String topic, int total, List<List<Integer>> assignment, boolean allowsReordering) {
         if (total < 1 || (!assignment.isEmpty() && assignment.size() >= total)) {
             throw new IllegalArgumentException("total must be 1 or more, and above the number of assigned partitions: "
                     + "topic=" + topic + ", total=" + total + ", assigned=" + assignment.size());
+        }
+        final TopicDescription before = describeTopic(topic);
+        // The controller rejects the other cases.
+        if (total > before.partitions().size() && !GroupsTopic.hasId(before.topicId())) {
+            new KeyMoves(reader(), before).requireHarmless(() -> ask(Set.of(), 0), allowsReordering);
         }
         final long deadlineNs = deadlineNs();
         change(
@@ -452,7 +466,8 @@ public final class ClientAdmin implements Admin {
 
     @Override
     public ConsumerGroupLags consumerGroupLags() {
-        return new LagAdmin(reader(), ask(Set.of(), 0)).read();
+        final MetadataReplyReader all = ask(Set.of(), 0);
+        return new LagAdmin(reader(), all, all.topics()).read();
     }
 
     public ClusterReader reader() {

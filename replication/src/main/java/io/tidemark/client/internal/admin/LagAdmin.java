@@ -47,10 +47,11 @@ final class LagAdmin {
     /** Written by the client's thread while the caller waits for the groups. */
     private final List<Group> groups = new ArrayList<>();
 
-    LagAdmin(ClusterReader reader, MetadataReplyReader metadata) {
+    /** Only the given topics count. */
+    LagAdmin(ClusterReader reader, MetadataReplyReader metadata, List<TopicDescription> topics) {
         this.reader = reader;
         this.metadata = metadata;
-        for (TopicDescription topic : metadata.topics()) {
+        for (TopicDescription topic : topics) {
             byName.put(topic.name(), topic);
             byId.put(topic.topicId(), topic);
         }
@@ -66,7 +67,7 @@ final class LagAdmin {
                 reader.groups(coordinated, this::add).isComplete() && coordinated.size() == GroupsTopic.PARTITIONS;
         final Map<PartitionId, TopicPartition> names = UsageAdmin.online(
                 metadata.cluster(),
-                metadata.topics().stream()
+                byId.values().stream()
                         .filter(topic ->
                                 groups.stream().anyMatch(group -> group.committed.containsKey(topic.topicId())))
                         .toList());
@@ -91,7 +92,10 @@ final class LagAdmin {
     /** Returns the partitions of the groups topic that have a leader, or all if the client may not see that topic. */
     private List<Integer> withCoordinator() {
         final ClusterDescription cluster = metadata.cluster();
-        final TopicDescription topic = byName.get(GroupsTopic.NAME);
+        final TopicDescription topic = metadata.topics().stream()
+                .filter(each -> GroupsTopic.hasId(each.topicId()))
+                .findFirst()
+                .orElse(null);
         return IntStream.range(0, GroupsTopic.PARTITIONS)
                 .filter(number -> topic == null
                         || number >= topic.partitions().size()

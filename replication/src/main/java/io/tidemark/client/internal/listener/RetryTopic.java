@@ -174,7 +174,8 @@ final class RetryTopic {
                 admin.alterTopic(name, DeadLetterTopic.SETTINGS);
             }
             if (topic.partitions().size() < partitions) {
-                admin.addPartitions(name, partitions);
+                // A copy's partition follows from its delay, so no key moves.
+                admin.addPartitionsAllowingReordering(name, partitions, List.of());
             }
             isReady = true;
             failure = null;

@@ -155,7 +155,8 @@ public final class RestoreRun implements ChunkScan.Sink {
             }
             alter(pick.target(), settings);
             if (existing.partitions().size() < topic.partitions().size()) {
-                admin.addPartitions(pick.target(), topic.partitions().size());
+                // Each record returns to the partition that it had.
+                admin.addPartitionsAllowingReordering(pick.target(), topic.partitions().size(), List.of());
             }
         }
         for (PartitionBackup partition : topic.partitions()) {
