@@ -86,7 +86,10 @@ final class GroupScenarios {
         SimBroker first = coordinator(scenario, ask(scenario, commit(scenario, Membership.NONE, 1)));
         SimBroker second = scenario.replica(0, first);
         scenario.kill(first);
+        scenario.awaitUnregistered(first);
         scenario.kill(second);
+        scenario.awaitUnregistered(second);
+        scenario.awaitIsrSize(1);
         demand("G-01", committed(scenario) == 1, "the read has the last commit");
         scenario.start(first);
         scenario.start(second);

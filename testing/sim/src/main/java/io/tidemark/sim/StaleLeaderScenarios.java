@@ -47,7 +47,7 @@ final class StaleLeaderScenarios {
     void shouldReturnNoOldOffsetsIfAStaleCoordinatorStartsFirst(Scenario scenario) {
         SimBroker stale = GroupScenarios.coordinator(scenario, commitAll(scenario));
         startFirst(scenario, stale, () -> commitAll(scenario), () -> {
-            var read = scenario.cluster.addClient().client().group(new GroupRequest.FetchOffsets(GroupScenarios.GROUP));
+            var read = scenario.client.client().group(new GroupRequest.FetchOffsets(GroupScenarios.GROUP));
             scenario.runFor(4 * SECOND_NS);
             demand("G-01", !read.isDone(), "the read of offsets waits for the other brokers");
         });
@@ -56,7 +56,9 @@ final class StaleLeaderScenarios {
 
     private static GroupReply commitAll(Scenario scenario) {
         return GroupScenarios.ask(
-                scenario, GroupScenarios.commit(scenario, Membership.NONE, scenario.model().committedEnd()));
+                scenario,
+                GroupScenarios.commit(
+                        scenario, Membership.NONE, scenario.model().committedEnd()));
     }
 
     private static void copy(Scenario scenario, TransactionWorkload workload, SimBroker stale) {
