@@ -41,15 +41,6 @@ final class Hosts implements Connector {
             throw new IllegalArgumentException(
                     "the PostgreSQL URI has sslrootcert, and there are tls settings; remove one");
         }
-        String mode = address.properties().get("sslmode");
-        if (tls.isEmpty() && address.properties().containsKey("ssl") && !"verify-full".equals(mode)) {
-            LinkThread.LOG.warn(
-                    "Unlike in a JDBC URL, ssl=true in a PostgreSQL URI verifies {}: servers={}; use"
-                            + " sslmode=verify-full, or sslmode={} to accept that",
-                    "require".equals(mode) ? "nothing" : "no host name",
-                    servers(),
-                    mode);
-        }
         security.credentials().ifPresent(credentials -> {
             if (credentials.method() != Credentials.Method.PASSWORD) {
                 throw new IllegalArgumentException("PostgreSQL needs credentials with method=password, also for SCRAM");

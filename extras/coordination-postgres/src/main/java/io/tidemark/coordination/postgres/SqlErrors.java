@@ -82,7 +82,7 @@ final class SqlErrors {
         String state = state(error);
         if (causes.stream().anyMatch(CertificateException.class::isInstance) || text.contains("fatal alert")) {
             return new AccessDeniedException("the TLS handshake with PostgreSQL failed" + details
-                    + "; check the certificates and the host name");
+                    + "; check the certificates and the host name, or name the authority with sslrootcert");
         }
         // PgBouncer has one SQLSTATE for all its errors.
         if (state.matches("28...|42501|08004") || text.contains("authentication failed")) {

@@ -43,9 +43,9 @@ final class UriParameters {
                 throw PostgresAddress.invalid("it has two spellings of " + known.name());
             }
         });
-        // The property stays only if it has decided the mode.
-        if (!"true".equals(properties.get("ssl")) || properties.putIfAbsent("sslmode", "require") != null) {
-            properties.remove("ssl");
+        // libpq would verify nothing, and so send the password to anyone. This is what the JDBC driver does.
+        if ("true".equals(properties.remove("ssl"))) {
+            properties.putIfAbsent("sslmode", "verify-full");
         }
         chooseTrust(properties);
         return Map.copyOf(properties);

@@ -89,7 +89,8 @@ class PostgresAddressTest {
             sslmode=require&channel_binding=require   | {channelBinding=require, sslmode=require}
             options=endpoint%3Dep-1&connect_timeout=9 | {options=endpoint=ep-1}
             pgbouncer=true&supa=base-pooler.x         | {}
-            ssl=true&sslrootcert=/ca.pem              | {ssl=true, sslmode=verify-ca, sslrootcert=/ca.pem}
+            ssl=true&sslrootcert=/ca.pem              | {sslmode=verify-full, sslrootcert=/ca.pem}
+            ssl=true&sslmode=require                  | {sslmode=require}
             channelBinding=require&ApplicationName=a  | {ApplicationName=a, channelBinding=require}
             targetServerType=primary&ssl=false        | {}
             currentSchema=a,b&prepareThreshold=0      | {currentSchema=a,b}

@@ -3,12 +3,8 @@ package io.tidemark.coordination.postgres;
 import static io.tidemark.coordination.ContractCase.committed;
 import static io.tidemark.coordination.postgres.Clients.assertSays;
 import static io.tidemark.coordination.postgres.Clients.creation;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.coordination.AccessDeniedException;
 import io.tidemark.coordination.Await;
@@ -36,7 +32,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Properties;
-import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -44,7 +39,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
-import org.slf4j.LoggerFactory;
 
 /** SCRAM logins over mutual TLS. No password may appear in a log or an error. */
 @Tag("slow")
@@ -162,6 +156,7 @@ class PostgresSecurityTest extends RejectionContract {
             for (String rejected : List.of(
                     uri + "sslmode=disable",
                     uri + "sslmode=verify-full",
+                    uri + "ssl=true",
                     uri + "sslmode=require&sslrootcert=" + valid.certificatePem(),
                     verified.replace("c0rrect", WRONG))) {
                 try (Coordination client = clients.open(rejected)) {
@@ -208,29 +203,6 @@ class PostgresSecurityTest extends RejectionContract {
         } finally {
             System.clearProperty(flag);
         }
-    }
-
-    @Test
-    void shouldWarnOnceIfSslTrueVerifiesLessThanTheDriver() {
-        String uri = "postgres://127.0.0.1:" + server.port() + "/tidemark?user=postgres&ssl=true";
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        log.list = new CopyOnWriteArrayList<>();
-        log.start();
-        Logger logger = (Logger) LoggerFactory.getLogger("io.tidemark.coordination.postgres");
-        logger.addAppender(log);
-        try (Clients clients = new Clients()) {
-            clients.open(uri + "&sslmode=require");
-            clients.open(uri + "&sslrootcert=system");
-            clients.open(uri, Clients.patient().tls(tls()));
-            Clients.owning(clients.open(uri + "&schema=unverified"), "/a", Clients.TTL);
-        } finally {
-            logger.detachAppender(log);
-        }
-        assertEquals(
-                1,
-                log.list.stream()
-                        .filter(line -> line.getMessage().contains("sslmode=verify-full"))
-                        .count());
     }
 
     @Test
