@@ -43,7 +43,7 @@ public interface Consumer extends AutoCloseable {
      * the group's committed offset, or else as {@link OffsetReset} says, by default at the beginning.
      *
      * @param topic the topic name
-     * @param partitions the partition numbers; none means all that the topic has now
+     * @param partitions the partition numbers; none means all, and a poll then adds those that the topic gets later
      * @throws UnknownTopicException if the topic does not exist
      * @throws IllegalArgumentException if the topic has no such partition
      */

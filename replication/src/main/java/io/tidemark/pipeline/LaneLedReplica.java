@@ -71,7 +71,8 @@ record LaneLedReplica(
     @Override
     public boolean leadsAloneSinceRegistration() {
         PartitionState state = leader.state();
-        return !state.hasMinIsr() && !partition.served.hasReplicatedAs(state.leader().incarnation());
+        return !state.hasMinIsr()
+                && !partition.served.hasReplicatedAs(state.leader().incarnation());
     }
 
     @Override

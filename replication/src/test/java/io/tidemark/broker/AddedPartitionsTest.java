@@ -24,7 +24,11 @@ class AddedPartitionsTest extends ListenerCase {
     @ParameterizedTest
     @ValueSource(strings = {"compact", "compact,delete"})
     void shouldEnlargeACompactedTopicOnlyWhileItIsEmpty(String policy) {
-        client.admin().createTopic(NewTopic.builder("users").partitions(2).setting("cleanup.policy", policy).build());
+        client.admin()
+                .createTopic(NewTopic.builder("users")
+                        .partitions(2)
+                        .setting("cleanup.policy", policy)
+                        .build());
         client.admin().addPartitions("users", 3);
         producer.send("users", 2, new byte[] {1}, new byte[] {2}).join();
 
@@ -47,7 +51,8 @@ class AddedPartitionsTest extends ListenerCase {
     @Test
     void shouldNeedConsentWhileAMemberHasCommittedNothing() {
         send(1, "a");
-        try (Consumer member = client.consumer(ConsumerConfig.builder().groupId("g").build())) {
+        try (Consumer member =
+                client.consumer(ConsumerConfig.builder().groupId("g").build())) {
             member.subscribe("in");
             await("the record", () -> !member.poll(Duration.ofMillis(5)).isEmpty());
             assertRejected("group=g, unread=1", () -> client.admin().addPartitions("in", 3));
@@ -71,7 +76,8 @@ class AddedPartitionsTest extends ListenerCase {
     }
 
     private void commit(String group, String topic, long offset) {
-        client.admin().alterConsumerGroupOffsets(group, Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(offset)));
+        client.admin()
+                .alterConsumerGroupOffsets(group, Map.of(new TopicPartition(topic, 0), new OffsetAndMetadata(offset)));
     }
 
     private int partitionsOf(String topic) {

@@ -200,7 +200,6 @@ class ConsumerPositionTest extends ConsumerFixture {
         read(consumer, 12);
         client.admin().addPartitionsAllowingReordering("t", 3, List.of());
         produce(new TopicPartition("t", 2), 2);
-        consumer.assign("t");
         read(consumer, 2);
     }
 

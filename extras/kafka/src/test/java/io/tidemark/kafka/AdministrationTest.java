@@ -196,14 +196,20 @@ class AdministrationTest {
 
     @Test
     void compactedTopicGetsPartitionsOnlyWhileEmpty() throws Exception {
-        create(new NewTopic("table", Map.of(0, List.of(1), 1, List.of(2))).configs(Map.of("cleanup.policy", "compact")));
-        admin.createPartitions(Map.of("table", NewPartitions.increaseTo(3))).all().get();
+        create(new NewTopic("table", Map.of(0, List.of(1), 1, List.of(2)))
+                .configs(Map.of("cleanup.policy", "compact")));
+        admin.createPartitions(Map.of("table", NewPartitions.increaseTo(3)))
+                .all()
+                .get();
         try (var producer = cluster.client().producer()) {
             producer.send("table", 1, new byte[] {1}, new byte[] {2}).join();
         }
         for (boolean validateOnly : List.of(true, false)) {
             var options = new CreatePartitionsOptions().validateOnly(validateOnly);
-            assertFails(Errors.POLICY_VIOLATION, admin.createPartitions(Map.of("table", NewPartitions.increaseTo(4)), options).all());
+            assertFails(
+                    Errors.POLICY_VIOLATION,
+                    admin.createPartitions(Map.of("table", NewPartitions.increaseTo(4)), options)
+                            .all());
         }
         awaitValue(3, () -> replicas("table").size());
     }

@@ -56,23 +56,32 @@ public final class CreatePartitionsHandler implements ApiHandler<CreatePartition
     }
 
     /** Goes on unless the request would enlarge a compacted topic that may have records. */
-    private void checkCompacted(KafkaCall call, CreatePartitionsTopic request, Runnable next, Consumer<AdminOutcome> done) {
+    private void checkCompacted(
+            KafkaCall call, CreatePartitionsTopic request, Runnable next, Consumer<AdminOutcome> done) {
         TopicState topic = broker.image().topic(request.name()).orElse(null);
-        if (topic == null || topic.isInternal() || !topic.config().isCompacted() || request.count() <= topic.partitions()) {
+        if (topic == null
+                || topic.isInternal()
+                || !topic.config().isCompacted()
+                || request.count() <= topic.partitions()) {
             next.run();
             return;
         }
         List<Boolean> haveRecords = new ArrayList<>();
-        LeaderWait.readOffsets(broker, call, topic.name(), offsets -> haveRecords.add(offsets.endOffset() > offsets.logStartOffset()), () -> {
-            boolean hasRecords = haveRecords.contains(true);
-            if (hasRecords || haveRecords.size() < topic.partitions()) {
-                done.accept(new AdminOutcome(
-                        hasRecords ? Errors.POLICY_VIOLATION : Errors.LEADER_NOT_AVAILABLE,
-                        CompactedTopics.whyNotEnlarged(topic.name(), hasRecords)));
-            } else {
-                next.run();
-            }
-        });
+        LeaderWait.readOffsets(
+                broker,
+                call,
+                topic.name(),
+                offsets -> haveRecords.add(offsets.endOffset() > offsets.logStartOffset()),
+                () -> {
+                    boolean hasRecords = haveRecords.contains(true);
+                    if (hasRecords || haveRecords.size() < topic.partitions()) {
+                        done.accept(new AdminOutcome(
+                                hasRecords ? Errors.POLICY_VIOLATION : Errors.LEADER_NOT_AVAILABLE,
+                                CompactedTopics.whyNotEnlarged(topic.name(), hasRecords)));
+                    } else {
+                        next.run();
+                    }
+                });
     }
 
     private void add(

@@ -35,7 +35,13 @@ public final class LeaderWait {
     private final long startNs;
     private int partition;
 
-    private LeaderWait(BrokerView broker, ClientSession session, String topicName, int partition, Consumer<OffsetsReplyDecoder> onOffsets, Runnable task) {
+    private LeaderWait(
+            BrokerView broker,
+            ClientSession session,
+            String topicName,
+            int partition,
+            Consumer<OffsetsReplyDecoder> onOffsets,
+            Runnable task) {
         this.broker = broker;
         this.session = session;
         this.topicName = topicName;
@@ -51,7 +57,12 @@ public final class LeaderWait {
     }
 
     /** Waits likewise for all partitions, and passes on the offsets of those whose leaders report them. */
-    static void readOffsets(BrokerView broker, KafkaCall call, String topicName, Consumer<OffsetsReplyDecoder> onOffsets, Runnable task) {
+    static void readOffsets(
+            BrokerView broker,
+            KafkaCall call,
+            String topicName,
+            Consumer<OffsetsReplyDecoder> onOffsets,
+            Runnable task) {
         new LeaderWait(broker, call.session(), topicName, 0, onOffsets, task).ask();
     }
 
@@ -93,7 +104,8 @@ public final class LeaderWait {
     }
 
     private void onReply(Frame frame) {
-        OffsetsReplyDecoder reply = broker.reader().offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
+        OffsetsReplyDecoder reply =
+                broker.reader().offsetsReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         ErrorCode code = ErrorCode.of(reply.code());
         if (code == ErrorCode.NONE) {
             onOffsets.accept(reply);

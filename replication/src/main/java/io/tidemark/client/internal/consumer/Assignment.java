@@ -19,14 +19,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The partitions of a consumer. Passes every change on to the fetcher. Consumer thread only. */
 final class Assignment {
-    private static final Logger LOG = LoggerFactory.getLogger(Assignment.class);
-
     private final ClientAgent agent;
     private final Fetcher fetcher;
     private final ConsumerConfig config;
@@ -61,17 +58,15 @@ final class Assignment {
         wholeTopic = topic;
     }
 
-    /** Warns once if a topic that was assigned as a whole has grown. */
-    void warnOfAddedPartitions() {
+    /** Adds the new partitions of a topic that was assigned as a whole. */
+    void followAddedPartitions() {
         final String topic = wholeTopic;
-        if (topic != null && agent.view().partitionCount(topic) > partitions.size()) {
-            wholeTopic = null;
-            LOG.warn(
-                    "the topic has new partitions that this consumer does not read: topic={}, assigned={},"
-                            + " partitions={}; assign the topic again, or subscribe to it in a group",
-                    topic,
-                    partitions.size(),
-                    agent.view().partitionCount(topic));
+        final int count = topic == null ? 0 : agent.view().partitionCount(topic);
+        if (topic != null && count > partitions.size()) {
+            change(IntStream.range(0, count)
+                    .mapToObj(number -> new TopicPartition(topic, number))
+                    .toList());
+            coversTopic(topic);
         }
     }
 

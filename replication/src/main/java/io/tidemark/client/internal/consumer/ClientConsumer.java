@@ -440,7 +440,7 @@ final class ClientConsumer implements Consumer {
             chunks.checkOpen();
             throwDeferredFailure();
             waits.onPoll();
-            assignment.warnOfAddedPartitions();
+            assignment.followAddedPartitions();
             final int count = pollUntil(Deadlines.after(clock.nanoTime(), timeoutNs), handler);
             lastPollFailed = false;
             return count;

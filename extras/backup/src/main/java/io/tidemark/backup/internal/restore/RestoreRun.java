@@ -156,7 +156,8 @@ public final class RestoreRun implements ChunkScan.Sink {
             alter(pick.target(), settings);
             if (existing.partitions().size() < topic.partitions().size()) {
                 // Each record returns to the partition that it had.
-                admin.addPartitionsAllowingReordering(pick.target(), topic.partitions().size(), List.of());
+                admin.addPartitionsAllowingReordering(
+                        pick.target(), topic.partitions().size(), List.of());
             }
         }
         for (PartitionBackup partition : topic.partitions()) {
