@@ -173,7 +173,8 @@ public final class LogStore implements AutoCloseable {
                         runtime.turns(),
                         () -> Disks.of(host.fileSystem(), directory),
                         listeners.failureListeners()));
-        this.replicas = new ReplicaStore(life, storeMetadata, logs, cycles, maintenance, removal, this::remove);
+        this.replicas =
+                new ReplicaStore(life, storeMetadata, logs, cycles, maintenance, removal, this::remove, reserve);
     }
 
     /**

@@ -12,10 +12,12 @@ import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.context.ConductorProxy;
+import io.tidemark.pipeline.context.DiskShortage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -50,6 +52,7 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private int port;
     private volatile @Nullable Endpoint kafka;
     private volatile Supplier<StorageReport.Disk> disk = () -> StorageReport.Disk.UNKNOWN;
+    private volatile Supplier<Optional<DiskShortage>> diskShortage = Optional::empty;
     /** Created by {@link #onStart}, because its transport must be opened on the agent's thread. */
     private @Nullable ControlPlane plane;
 
@@ -81,9 +84,19 @@ public final class ConductorAgent implements Agent, ConductorProxy {
         kafka = endpoint;
     }
 
-    /** Sets the source of the disk's figures, which must be thread-safe and must not block. */
-    public void useDiskSpace(Supplier<StorageReport.Disk> space) {
+    /** Sets the sources of the disk's state, which must be thread-safe and must not block. */
+    public void useDiskSpace(Supplier<StorageReport.Disk> space, Supplier<Optional<DiskShortage>> shortage) {
         disk = space;
+        diskShortage = shortage;
+    }
+
+    @Override
+    public Optional<DiskShortage> diskShortage() {
+        return diskShortage.get();
+    }
+
+    public int brokerId() {
+        return context.identity().brokerId();
     }
 
     public ClusterImage image() {

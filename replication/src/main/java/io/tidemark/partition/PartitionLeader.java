@@ -271,6 +271,16 @@ public final class PartitionLeader {
         return follower == null || follower.isSuperseded(incarnation) ? null : follower;
     }
 
+    /** Returns the assigned brokers whose last report was a full disk. */
+    public List<Integer> followersWithFullDisks() {
+        return state().assignment().stream()
+                .filter(broker -> {
+                    ReplicaProgress follower = tracker().progress(broker);
+                    return follower != null && follower.hasFullDisk();
+                })
+                .toList();
+    }
+
     /**
      * Sets whether the local disk is full. While it is, the leader proposes a successor as soon as an ISR member has
      * its whole log, provided that the other members meet min ISR (R12a).

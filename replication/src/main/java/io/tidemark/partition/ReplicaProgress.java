@@ -172,6 +172,10 @@ final class ReplicaProgress {
         storage = reported;
     }
 
+    boolean hasFullDisk() {
+        return storage == ReplicaStorage.FULL;
+    }
+
     /** Returns whether this is a running ISR member with the leader's whole log (R12a). */
     boolean canTakeOver(long logEndOffset) {
         return storedIncarnation >= 0 && storedIncarnation == registeredIncarnation && acknowledged() >= logEndOffset;

@@ -39,6 +39,9 @@ public final class Schema {
     /** As an in-process consume request's {@code maxWaitMs}, waits only for the disk. Used for Kafka clients. */
     public static final int LOAD_IF_COLD = -3;
 
+    /** As a failed produce reply's {@code baseOffset}, says that this request has stored nothing, whatever the code. */
+    public static final long NOT_APPENDED = -2;
+
     /** The offsets that one RecordTimes request may have. */
     public static final int RECORD_TIMES_MAX = 256;
 

@@ -34,7 +34,7 @@ import org.springframework.beans.factory.ObjectProvider;
 final class HealthCheck {
     private static final long REPLY_WAIT_MS = 2000;
     private static final int CAUSES_MAX = 32;
-    private static final List<String> WORST_FIRST = List.of("DOWN", "OUT_OF_SERVICE", "UNKNOWN", "UP");
+    private static final List<String> WORST_FIRST = List.of("DOWN", "OUT_OF_SERVICE", "DISK_FULL", "UNKNOWN", "UP");
 
     /** A status code of Actuator, and its details. */
     record Result(String status, Map<String, Object> details) {}
@@ -176,8 +176,11 @@ final class HealthCheck {
     }
 
     static Result ofBroker(int brokerId, BrokerState state, BrokerHealth health, List<EnsembleMember> members) {
+        // Only a full disk leaves an unhealthy broker ready. Actuator ignores a status that it does not know, so a
+        // readiness group with this indicator stays up.
+        String unhealthy = health.isReady() ? "DISK_FULL" : "OUT_OF_SERVICE";
         String status = switch (state.status()) {
-            case RUNNING, FENCED -> health.isHealthy() ? "UP" : "OUT_OF_SERVICE";
+            case RUNNING, FENCED -> health.isHealthy() ? "UP" : unhealthy;
             case STARTING -> "OUT_OF_SERVICE";
             case FAILED, CLOSED -> "DOWN";
         };

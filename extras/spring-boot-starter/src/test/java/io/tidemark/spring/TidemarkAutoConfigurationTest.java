@@ -330,6 +330,15 @@ final class TidemarkAutoConfigurationTest {
     }
 
     @Test
+    void shouldReportAFullDiskWithoutFailingAReadinessGroup() {
+        var running = new BrokerState(BrokerState.Status.RUNNING, "registered", Optional.empty());
+
+        HealthCheck.Result health = HealthCheck.ofBroker(1, running, new BrokerHealth(false, true, "full"), List.of());
+        assertEquals("DISK_FULL", health.status());
+        assertEquals("full", health.details().get("reason"));
+    }
+
+    @Test
     void shouldKeepABrokerThatServesInServiceAndNameTheTopicsThatRejectWrites() {
         var fenced = new BrokerState(BrokerState.Status.FENCED, "the session expired", Optional.empty());
 

@@ -79,6 +79,16 @@ final class ClusterProblemsTest {
     }
 
     @Test
+    void shouldFailTheCheckForAFullDiskBeforeAnyWrite() {
+        start(1, config -> config);
+        start(2, config -> config.reserveBytes(1L << 50));
+
+        CommandRun check = await("cluster describe --check", run -> run.exitCode() == 1);
+        assertTrue(check.out().contains("unhealthy: a broker's disk is full, so it rejects writes: broker=2"));
+        assertFalse(check.out().contains("writes: broker=1"), check.describe());
+    }
+
+    @Test
     void shouldLeadFromAConsumersErrorAndAnUnreadableLogToAHealthyCluster() throws IOException {
         start(1, config -> config.scrubInterval(Duration.ZERO));
         fill(List.of(1), 1, 10);

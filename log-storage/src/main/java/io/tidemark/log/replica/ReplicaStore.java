@@ -7,9 +7,12 @@ import io.tidemark.log.TopicPartition;
 import io.tidemark.log.checkpoint.ReplicaMetadataFile;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.replica.shared.FileNames;
+import io.tidemark.log.replica.shared.LargestTopic;
+import io.tidemark.log.segment.DiskReserve;
 import io.tidemark.log.store.LogDirectories;
 import io.tidemark.log.store.LogRemoval;
 import io.tidemark.log.store.OpenLogs;
+import io.tidemark.log.store.SpaceUsers;
 import io.tidemark.log.store.StoreCycles;
 import io.tidemark.log.store.StoreMaintenance;
 import io.tidemark.log.store.StoreMetadata;
@@ -22,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /** The methods of a {@link LogStore} that only a broker needs. Thread-safe. */
@@ -41,6 +45,7 @@ public final class ReplicaStore {
     private final StoreMaintenance maintenance;
     private final LogRemoval removal;
     private final Remover remover;
+    private final DiskReserve reserve;
 
     @SuppressWarnings("exports") // Only the store calls this.
     public ReplicaStore(
@@ -50,7 +55,8 @@ public final class ReplicaStore {
             StoreCycles cycles,
             StoreMaintenance maintenance,
             LogRemoval removal,
-            Remover remover) {
+            Remover remover,
+            DiskReserve reserve) {
         this.life = life;
         this.storeMetadata = storeMetadata;
         this.directories = storeMetadata.directories();
@@ -59,6 +65,7 @@ public final class ReplicaStore {
         this.maintenance = maintenance;
         this.removal = removal;
         this.remover = remover;
+        this.reserve = reserve;
     }
 
     /** Returns the broker's persisted identity and incarnations. */
@@ -161,6 +168,23 @@ public final class ReplicaStore {
     public int deleteStrays(Set<UUID> topicIds) {
         cycles.requireOpen();
         return directories.call("strays cannot be deleted", () -> removal.deleteStrays(topicIds));
+    }
+
+    /** Asks the file system how much room the logs have. */
+    public StoreSpace space() {
+        final long roomBytes = reserve.roomForAppends();
+        boolean isFull = roomBytes <= 0 || reserve.isLow();
+        long logBytes = 0;
+        for (final OpenLog log : logs.all()) {
+            logBytes += log.sizeBytes();
+            isFull |= !log.isFailed() && log.appender().waitsForDisk();
+        }
+        return new StoreSpace(logBytes, roomBytes, reserve.reserveBytes(), isFull);
+    }
+
+    /** Returns the largest of the topics whose names match, or empty if none has records here. */
+    public Optional<LargestTopic> largestTopic(Predicate<String> names) {
+        return SpaceUsers.largest(logs.all(), names);
     }
 
     /** Returns the last checkpointed high watermark, which may be stale, or 0 if there is none. */

@@ -20,6 +20,8 @@ import java.nio.file.Path;
 public final class DiskReserve {
     private static final long METADATA_BYTES_MAX = 16 << 20;
     private static final long TOMBSTONE_BYTES_MAX = 64 << 20;
+    /** The largest segment of a log with commits. */
+    private static final long COMMIT_COPY_BYTES_MAX = 16 << 20;
 
     /** What a write is for. */
     public enum Use {
@@ -27,6 +29,8 @@ public final class DiskReserve {
         APPEND,
         /** A batch that only deletes keys. It has a part of the reserve, and leaves the room for a copy. */
         TOMBSTONES,
+        /** A batch with the offsets or members of groups. It leaves the room for compaction to free it again. */
+        COMMITS,
         /** The one copy of a segment that the store writes at a time. It leaves the part for metadata. */
         COPY,
         /** A small batch that ends a transaction, for which retention and compaction wait. It may use nearly all. */
@@ -140,6 +144,7 @@ public final class DiskReserve {
             // Their part is theirs even if another program has taken some of the reserve.
             case TOMBSTONES ->
                 tombstonesTaken + bytes <= tombstoneBytes ? metadataBytes : reserveBytes - tombstoneBytes;
+            case COMMITS -> metadataBytes + Math.min(COMMIT_COPY_BYTES_MAX, segmentBytes());
             case MARKER -> metadataBytes / 2;
         };
     }
@@ -179,6 +184,11 @@ public final class DiskReserve {
     public synchronized long roomForAppends() {
         refresh();
         return grantable;
+    }
+
+    /** Returns what appends leave free. */
+    public synchronized long reserveBytes() {
+        return reserveBytes;
     }
 
     private long margin() {

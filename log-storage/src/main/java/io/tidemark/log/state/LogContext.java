@@ -68,9 +68,11 @@ public record LogContext(
         if (cause.isLimit()) {
             return new DiskFullException("batch was not appended: log=" + partition + "; " + cause.getMessage(), cause);
         }
+        // A broker has its own advice, with the settings of topics.
+        final String advice = replicaLimits() == null ? "; " + callbacks().spaceAdvice() : "";
         return new DiskFullException(
                 "no space left to append: log=" + partition + ", directory=" + files.directory()
-                        + "; nothing of the batch was stored, free some space and append again; " + cause.getMessage(),
+                        + "; nothing of the batch was stored; " + cause.getMessage() + advice,
                 cause);
     }
 

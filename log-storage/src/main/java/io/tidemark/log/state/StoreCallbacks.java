@@ -32,5 +32,8 @@ public interface StoreCallbacks {
     /** Reports a log failure: unflushed records may be lost even without a reboot, and maybe flushed ones. */
     void failed(TopicPartition partition, boolean mayLackFlushed);
 
+    /** Says how an application frees space in this store. */
+    String spaceAdvice();
+
     SizeLimit sizeLimit();
 }

@@ -164,22 +164,16 @@ final class SpaceRecovery {
 
     private static String advice(List<OpenLog> logs, boolean isCompacting) {
         long bytes = 0;
-        boolean isAnyCompacted = false;
         for (final OpenLog log : logs) {
             final String problem = log.cleaner().shortage();
             if (problem != null) {
                 return "; " + problem;
             }
             bytes += log.sizeBytes();
-            isAnyCompacted |= log.config().cleanupPolicy().compacts();
         }
         if (isCompacting) {
             return "; compaction is about to free what it can, from the records that are replicated and archived";
         }
-        return "; the records that the settings keep do not fit: logBytes=" + bytes + "; "
-                + (isAnyCompacted
-                        ? "append tombstones, which may use the reserve, lower compactionLagMin or tombstoneRetention, "
-                        : "")
-                + "shorten the retention, call deleteRecordsBefore, or free space on the disk";
+        return "; the records that the settings keep do not fit: logBytes=" + bytes;
     }
 }

@@ -63,6 +63,11 @@ public final class StoreListeners implements StoreCallbacks, OpenLog.Listener {
     }
 
     @Override
+    public String spaceAdvice() {
+        return SpaceUsers.advice(logs.all());
+    }
+
+    @Override
     public void lowerEnd(TopicPartition partition, long recoveryPoint, long highWatermark) throws IOException {
         storeMetadata.offsets().lowerEnd(partition, recoveryPoint, highWatermark);
     }

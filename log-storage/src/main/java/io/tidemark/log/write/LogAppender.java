@@ -64,6 +64,8 @@ public final class LogAppender {
     private long appendTimeMs = BatchDescriptor.NO_TIMESTAMP;
     /** The length of the last batch that found no space, or 0 once there is space for it. */
     private int rejectedLength;
+    /** Whether the disk was the cause of that rejection, and not a limit of the process. */
+    private volatile boolean waitsForDisk;
     /** How much of the disk reserve the batch being stored may use. */
     private Use use = Use.APPEND;
     /** The length of the batch being appended, if the size limit has counted it. */
@@ -425,9 +427,15 @@ public final class LogAppender {
                 : use;
         if (allowed == use) {
             rejectedLength = length;
+            waitsForDisk = !failure.isLimit();
             throw context.diskFull(failure);
         }
         return allowed;
+    }
+
+    /** Whether the disk has rejected a batch, and {@link #retryAllocation} has not succeeded since. Thread-safe. */
+    public boolean waitsForDisk() {
+        return waitsForDisk;
     }
 
     /** Repeats the allocation that last failed, and returns whether it succeeded. */
@@ -443,6 +451,7 @@ public final class LogAppender {
         try {
             active.writerFor(rejectedLength, end(), end(), allowed).reserve(rejectedLength, allowed);
             rejectedLength = 0;
+            waitsForDisk = false;
             return true;
         } catch (final NoSpaceException | NoDescriptorException e) {
             return false;

@@ -18,11 +18,17 @@ final class ReserveUse {
         if (batch.isControl() || (replica != null && replica.isNeededToDecide(batch))) {
             return Use.MARKER;
         }
-        return config.cleanupPolicy().compacts() && hasOnlyTombstones(batch) ? Use.TOMBSTONES : ofAnyBatch(replica);
+        final Use ofAny = ofAnyBatch(replica);
+        return ofAny == Use.APPEND && config.cleanupPolicy().compacts() && hasOnlyTombstones(batch)
+                ? Use.TOMBSTONES
+                : ofAny;
     }
 
     /** A follower that stopped before the marker of a transaction could never compact that transaction's log. */
     static Use ofAnyBatch(@Nullable ReplicaLimits replica) {
+        if (replica != null && replica.storesCommits()) {
+            return Use.COMMITS;
+        }
         return replica != null && replica.mustKeepFetching() ? Use.TOMBSTONES : Use.APPEND;
     }
 

@@ -34,6 +34,7 @@ import io.tidemark.partition.LagLimit;
 import io.tidemark.partition.ProducerMemory;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.connection.ConnectionHandoff;
+import io.tidemark.pipeline.context.DiskShortage;
 import io.tidemark.pipeline.context.LaneConfig;
 import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.context.LaneCounters;
@@ -392,7 +393,11 @@ public final class BrokerAgents {
     private Map<String, Long> count(EpochClock clock, BrokerConfig config) {
         Map<String, Long> counters = new TreeMap<>(LaneCounters.sum(laneCounters));
         coordination.addTo(counters);
-        counters.put("disk.low", store.isLowOnSpace() ? 1L : 0L);
+        Optional<DiskShortage> shortage = conductor.diskShortage();
+        boolean isFull =
+                store.isLowOnSpace() || shortage.filter(DiskShortage::isFull).isPresent();
+        counters.put("disk.low", isFull ? 1L : 0L);
+        counters.put("disk.nearly.full", isFull || shortage.isPresent() ? 1L : 0L);
         Map.of(
                         "data.bytes.max", config.dataBytesMax(),
                         "retention.ms", config.retentionAge().toMillis(),

@@ -35,9 +35,9 @@ public final class BrokerMetrics {
         this.config = config;
         this.brokerId = config.brokerId();
         this.agents = agents;
-        this.disk = new DiskSpace(config.dataDirectory(), clock.nanoTime());
+        this.disk = new DiskSpace(brokerId, config.dataDirectory(), agents.store(), clock.nanoTime());
         agents.maintenance().eachCycle(disk::onTime);
-        agents.conductor().useDiskSpace(disk::current);
+        agents.conductor().useDiskSpace(disk::current, disk::shortage);
     }
 
     /** Returns the configuration in effect, whose default retention can depend on the data directory. */

@@ -4,6 +4,7 @@ import io.tidemark.broker.BrokerHealth;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.conductor.CatchUp;
 import io.tidemark.conductor.ConductorAgent;
+import io.tidemark.pipeline.context.DiskShortage;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -34,17 +35,36 @@ public final class Probes {
     }
 
     public Result health() {
-        return withTopics(ownHealth());
+        return withNotes(withDisk(ownHealth()));
     }
 
-    /** Such topics fail no probe, because removing or restarting the remaining brokers would not help them. */
-    private Result withTopics(Result own) {
+    /** A full disk needs an operator. It does not affect readiness, because reads and commits continue. */
+    private Result withDisk(Result health) {
         BrokerAgents running = agents.get();
-        if (running == null || !(own.isPassed() || state.get().isRunning())) {
+        boolean isFull = running != null
+                && running.conductor()
+                        .diskShortage()
+                        .filter(DiskShortage::isFull)
+                        .isPresent();
+        return health.isPassed() && isFull ? new Result(false, "DISK_FULL", health.reason()) : health;
+    }
+
+    /**
+     * Adds a lack of space and the topics that reject writes to the reason. Such topics fail no probe, because removing
+     * or restarting the remaining brokers would not help them.
+     */
+    private Result withNotes(Result own) {
+        BrokerAgents running = agents.get();
+        BrokerState current = state.get();
+        if (running == null || !(current.isRunning() || isContinuing(current, running.conductor()))) {
             return own;
         }
+        String disk = running.conductor()
+                .diskShortage()
+                .map(shortage -> "; " + shortage.describe(running.conductor().brokerId()))
+                .orElse("");
         UnwritableTopics topics = UnwritableTopics.of(running.conductor(), running.continuesAll());
-        return new Result(own.isPassed(), own.status(), own.reason() + topics.clause(), topics.names());
+        return new Result(own.isPassed(), own.status(), own.reason() + disk + topics.clause(), topics.names());
     }
 
     /** A broker without others can commit nothing during an outage. */
@@ -73,7 +93,7 @@ public final class Probes {
     }
 
     public Result readiness() {
-        return withTopics(readiness(ownHealth()));
+        return withNotes(readiness(ownHealth()));
     }
 
     private Result readiness(Result health) {
@@ -90,7 +110,7 @@ public final class Probes {
 
     public BrokerHealth both() {
         Result health = ownHealth();
-        Result readiness = withTopics(readiness(health));
-        return new BrokerHealth(health.isPassed(), readiness.isPassed(), readiness.reason());
+        Result readiness = withNotes(readiness(health));
+        return new BrokerHealth(withDisk(health).isPassed(), readiness.isPassed(), readiness.reason());
     }
 }

@@ -13,6 +13,7 @@ public enum MetricName {
     BROKER_FAILED(GAUGE, "1 if the broker has failed permanently"),
     REPLICAS_BROKEN(GAUGE, "Replicas that are offline because their log failed"),
     DISK_LOW(GAUGE, "1 while appends are rejected because the disk is full up to its reserve"),
+    DISK_NEARLY_FULL(GAUGE, "1 while the disk is full, or has little room left for appends"),
     PARTITIONS_FAILED(COUNTER, "Times that a log failure took a replica offline"),
     LANE_STALLS(COUNTER, "Times that a lane or its disk stalled beyond the session TTL"),
     CONDUCTOR_STALLS(

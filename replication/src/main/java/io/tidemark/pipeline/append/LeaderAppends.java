@@ -27,6 +27,7 @@ import io.tidemark.pipeline.state.TopicRules;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupsTopic;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.agrona.DirectBuffer;
@@ -50,6 +51,7 @@ final class LeaderAppends {
     private final LaneCounters counters;
     private final LaneFaults faults;
     private final FullLogs fullLogs;
+    private final FullDiskErrors fullDisk;
     private final TransactionAppends transactions;
     private final AppendConditions conditions = new AppendConditions();
     private final RecordBatch batch = new RecordBatch();
@@ -62,6 +64,7 @@ final class LeaderAppends {
         this.counters = context.counters();
         this.faults = faults;
         this.fullLogs = fullLogs;
+        this.fullDisk = new FullDiskErrors(context);
         this.transactions = new TransactionAppends(wallClock);
     }
 
@@ -76,6 +79,7 @@ final class LeaderAppends {
         }
         check(event, partition);
         if (event.hasFailed()) {
+            event.appendResult.notAppended();
             return;
         }
         ProduceRequest request = event.produce;
@@ -111,7 +115,8 @@ final class LeaderAppends {
             event.fail(ErrorCode.INVALID_REQUEST, e.getMessage());
         } catch (DiskFullException e) {
             fullLogs.add(partition, e);
-            event.fail(ErrorCode.STORAGE_ERROR, e.getMessage());
+            event.appendResult.notAppended();
+            event.fail(ErrorCode.STORAGE_ERROR, fullDisk.ofLeader(event, partition, e));
         } catch (StorageException e) {
             faults.onStorageError(event, partition, e);
         }
@@ -148,10 +153,12 @@ final class LeaderAppends {
         } else if (!lease.allows(acks, state) || lacksLease(event.produce, partition, state)) {
             failUnstored(event, ErrorCode.COORDINATION_LOST);
         } else if (acks == AcksCode.ALL && !state.hasMinIsr()) {
+            List<Integer> full = leader == null ? List.of() : leader.followersWithFullDisks();
             event.fail(
                     ErrorCode.NOT_ENOUGH_REPLICAS,
                     "too few replicas in sync: partition=" + partition.id + ", isr=" + state.isr() + ", minIsr="
-                            + state.effectiveMinIsr() + "; nothing was appended");
+                            + state.effectiveMinIsr() + "; nothing was appended"
+                            + fullDisk.ofFollowers(event, partition, full));
         }
     }
 

@@ -35,6 +35,7 @@ public final class TransactionAppends {
     /** Returns whether a client's batch opens a transaction. Fails the event if the batch must not be appended. */
     static boolean admit(ReplicationEvent event, LanePartition partition, RecordBatch batch) {
         if (partition.handle.gauge().isPinnedOverLimit()) {
+            event.appendResult.notAppended();
             event.fail(
                     ErrorCode.STORAGE_ERROR,
                     "an open transaction keeps the broker above data.bytes.max: partition=" + partition.log.partition()

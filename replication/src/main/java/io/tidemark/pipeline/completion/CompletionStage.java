@@ -18,6 +18,7 @@ import io.tidemark.pipeline.state.PendingReplies;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.FrameDescriptor;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.Schema;
 import io.tidemark.wire.sbe.MessageHeaderEncoder;
 import io.tidemark.wire.sbe.OffsetsReplyEncoder;
 import java.util.ArrayList;
@@ -168,7 +169,9 @@ public final class CompletionStage {
                     .send(writer.buffer(), 0, writer.length(), Buffers.wrap(recordErrors), 0, recordErrors.length);
             source.onSent();
         } else if (event.type() == EventType.PRODUCE) {
-            failProduce(source, event.correlationId(), code, message);
+            long baseOffset = event.appendResult.isNotAppended() ? Schema.NOT_APPENDED : -1;
+            encodeProduce(event.correlationId(), code, baseOffset, -1, message);
+            source.send(writer.buffer(), 0, writer.length());
         } else if (event.type() == EventType.OFFSETS) {
             replyOffsets(source, event, code);
         }
@@ -281,7 +284,7 @@ public final class CompletionStage {
             pending.removeFirst();
             pendingCount--;
             source.onUnparked(0);
-            failProduce(source, correlationId, code, null);
+            failProduce(source, correlationId, code);
         }
         grownSlots -= pending.shrinkIfEmpty();
     }
@@ -299,7 +302,7 @@ public final class CompletionStage {
                     pending.remove(index);
                     pendingCount--;
                     source.onUnparked(0);
-                    failProduce(source, correlationId, ErrorCode.REQUEST_TIMED_OUT, null);
+                    failProduce(source, correlationId, ErrorCode.REQUEST_TIMED_OUT);
                 } else {
                     deadlineNs = Math.min(deadlineNs, pending.deadlineNs(index));
                     index++;
@@ -400,8 +403,8 @@ public final class CompletionStage {
         });
     }
 
-    private void failProduce(InboundConnection source, long correlationId, ErrorCode code, @Nullable String message) {
-        encodeProduce(correlationId, code, -1, -1, message);
+    private void failProduce(InboundConnection source, long correlationId, ErrorCode code) {
+        encodeProduce(correlationId, code, -1, -1, null);
         source.send(writer.buffer(), 0, writer.length());
     }
 

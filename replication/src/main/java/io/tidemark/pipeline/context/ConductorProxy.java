@@ -7,6 +7,7 @@ import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.ring.LaneProxy;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Sends commands to the conductor. Thread-safe and non-blocking; results arrive through {@link LaneProxy}. */
 public interface ConductorProxy {
@@ -39,6 +40,11 @@ public interface ConductorProxy {
 
     /** Returns what the broker stores, in all its lanes. */
     StorageReport storage();
+
+    /** Returns empty while the broker's disk has enough room. */
+    default Optional<DiskShortage> diskShortage() {
+        return Optional.empty();
+    }
 
     /** Reports that a local replica is offline until its log is recovered. */
     void partitionFailed(PartitionId id, Throwable cause);

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 /** What the append stage did with the batches of an event, or with a follower's truncation. */
 public final class AppendResult implements Acknowledgement {
     private boolean hasGrown;
+    private boolean isNotAppended;
     private ErrorCode outcome = ErrorCode.NONE;
     private long baseOffset = -1;
     private long nextOffset = -1;
@@ -63,7 +64,17 @@ public final class AppendResult implements Acknowledgement {
         recordErrors = errors;
     }
 
+    /** The leader has rejected the batch without storing it, with a code that can also follow an append. */
+    public void notAppended() {
+        isNotAppended = true;
+    }
+
+    public boolean isNotAppended() {
+        return isNotAppended;
+    }
+
     void clear() {
+        isNotAppended = false;
         alreadyStored(-1, -1, -1);
         hasGrown = false;
         hasEndedTruncation = false;

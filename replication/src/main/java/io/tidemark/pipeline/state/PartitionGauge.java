@@ -76,8 +76,13 @@ public final class PartitionGauge implements ReplicaLimits {
     }
 
     @Override
+    public boolean storesCommits() {
+        return decisions != null;
+    }
+
+    @Override
     public boolean mustKeepFetching() {
-        return role == PartitionRole.FOLLOWER && (decisions != null || stableOffset < highWatermark);
+        return role == PartitionRole.FOLLOWER && stableOffset < highWatermark;
     }
 
     /** Lets deletion pass the transactions that begin below an offset. */

@@ -350,7 +350,7 @@ public final class ProduceHandler implements ApiHandler<ProduceRequestData> {
             ProduceReplyDecoder reply =
                     broker.reader().produceReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
             ErrorCode code = ErrorCode.of(reply.code());
-            result.setBaseOffset(reply.baseOffset());
+            result.setBaseOffset(Math.max(-1, reply.baseOffset()));
             if (code != ErrorCode.NONE) {
                 Errors error = error(code, call.version());
                 if (code == ErrorCode.TRANSACTION_ABORTED) {

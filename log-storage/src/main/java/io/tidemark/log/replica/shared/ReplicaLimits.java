@@ -24,6 +24,11 @@ public interface ReplicaLimits extends LongSupplier {
     /** Returns whether the decision of a transaction needs this batch, which may then use the disk reserve. */
     boolean isNeededToDecide(RecordBatch batch);
 
+    /** Returns whether the log stores the commits of readers, which continue on a full disk. */
+    default boolean storesCommits() {
+        return false;
+    }
+
     /** Returns whether the log follows a leader, and must keep fetching so that a transaction can end. */
     boolean mustKeepFetching();
 }

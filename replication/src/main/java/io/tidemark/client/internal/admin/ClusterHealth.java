@@ -70,6 +70,7 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
                     problems.add(error("logs have failed: broker=" + broker.id() + ", replicas=" + broken
                             + "; its log has the causes"));
                 }
+                addDisk(broker.id(), values, problems);
                 if (values.getOrDefault("certificate.expiry.seconds", 0L) < 0) {
                     problems.add(error("a certificate has expired or is not valid yet: broker=" + broker.id()));
                 }
@@ -85,7 +86,8 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
         if (!report.shares().containsKey(report.cluster().controller())) {
             problems.add(error("there is no controller"));
         }
-        addPartitions(report, addNotices(counters, problems), problems);
+        boolean isAnyFull = counters.values().stream().anyMatch(ClusterHealth::isFull);
+        addPartitions(report, addNotices(counters, problems), isAnyFull, problems);
         if (disconnected.isEmpty()) {
             return new ClusterHealth(connected.isEmpty() ? "unknown" : "available", List.copyOf(problems), ensemble);
         }
@@ -95,6 +97,20 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
                         + disconnected.stream().map(String::valueOf).collect(Collectors.joining(","))
                         + "; the state shown may be stale"));
         return new ClusterHealth(connected.isEmpty() ? "unavailable" : "degraded", List.copyOf(problems), ensemble);
+    }
+
+    private static void addDisk(int broker, Map<String, Long> counters, List<Problem> problems) {
+        String advice = ": broker=" + broker + "; free space on it or enlarge it, lower its reserve.bytes, or lower"
+                + " retention.bytes of the largest topic, which its health and 'tidemark topic list --long' show";
+        if (isFull(counters)) {
+            problems.add(error("a broker's disk is full, so it rejects writes" + advice));
+        } else if (counters.getOrDefault("disk.nearly.full", 0L) > 0) {
+            problems.add(new Problem(Severity.WARNING, "a broker's disk is nearly full" + advice));
+        }
+    }
+
+    private static boolean isFull(Map<String, Long> counters) {
+        return counters.getOrDefault("disk.low", 0L) > 0;
     }
 
     /** Returns the notices of corruption. */
@@ -138,7 +154,8 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
                 + (logs.size() > 1 ? " and the same for the others" : "") + ", and start it again";
     }
 
-    private static void addPartitions(ClusterReport report, List<ReplicaNotice> corrupt, List<Problem> problems) {
+    private static void addPartitions(
+            ClusterReport report, List<ReplicaNotice> corrupt, boolean isAnyFull, List<Problem> problems) {
         report.troubled().forEach((concern, places) -> {
             if (concern != ClusterReport.Concern.REASSIGNING && !places.isEmpty()) {
                 problems.add(new Problem(
@@ -158,7 +175,8 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
             problems.add(new Problem(
                     severityOf(below, corrupt),
                     "topics reject writes with acks ALL: " + firstOf(topics)
-                            + "; start the missing brokers, or lower min.isr"));
+                            + (isAnyFull ? "; free space on the full disks" : "; start the missing brokers")
+                            + ", or lower min.isr"));
         }
         // Without any registration, each reason would advise to start brokers, also those that have just replied.
         if (!report.shares().isEmpty()) {

@@ -24,6 +24,7 @@ import io.tidemark.wire.BatchSizeLimit;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.Schema;
 import io.tidemark.wire.sbe.ProduceReplyDecoder;
 import java.util.Objects;
 import java.util.UUID;
@@ -199,6 +200,7 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
         final ProduceReplyDecoder reply =
                 messages.produceReply(frame.buffer(), frame.headerIndex(), frame.headerLength());
         final ErrorCode code = ErrorCode.of(reply.code());
+        final boolean isNotAppended = reply.baseOffset() == Schema.NOT_APPENDED;
         final String text = reply.message();
         switch (code) {
             case NONE -> complete(new RecordPosition(batch.topic(), batch.partition(), reply.baseOffset()));
@@ -207,8 +209,10 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
                 openAttempts = code == ErrorCode.OFFSET_MISMATCH ? 0 : openAttempts - 1;
                 onMismatch(reply.nextOffset());
             }
-            case NOT_LEADER, REQUEST_TIMED_OUT, STORAGE_ERROR, COORDINATION_LOST, BROKER_CLOSING, INTERNAL ->
+            case NOT_LEADER, REQUEST_TIMED_OUT, STORAGE_ERROR, COORDINATION_LOST, BROKER_CLOSING, INTERNAL -> {
+                openAttempts -= isNotAppended ? 1 : 0;
                 retryAfterRefresh(code, text);
+            }
             case AUTHORIZATION_FAILED -> {
                 openAttempts--;
                 fail(new AuthorizationException(text));
@@ -241,6 +245,11 @@ final class ConditionalAppendCall extends Call<RecordPosition> {
     private void retryAfterRefresh(ErrorCode code, String text) {
         context.metadata().refresh();
         retry(code, code + ": " + text);
+        // An attempt that is in flight at the deadline would make a known outcome unknown.
+        final long leftNs = Deadlines.left(context.clock().nanoTime(), deadlineNs);
+        if (openAttempts == 0 && Retries.lasts(code) && leftNs < 2 * PAUSE_MAX_NS) {
+            giveUp("timed out");
+        }
     }
 
     private void reject(ErrorCode code, String text) {

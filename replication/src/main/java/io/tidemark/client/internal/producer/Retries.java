@@ -25,6 +25,7 @@ final class Retries {
     private static final long LIMITED_RETRY_PAUSE_NS = 100_000_000L;
 
     private static final long RETRY_PAUSE_MAX_NS = 1_000_000_000L;
+    private static final long LAST_REPLY_NS = 1_000_000_000L;
     private static final int AGE_PER_PAUSE = 4;
 
     private final boolean isLimited;
@@ -37,9 +38,25 @@ final class Retries {
         this.connections = context.connections();
     }
 
-    /** A new leader is found within moments; missing replicas and internal errors can last, so those back off. */
+    /** Whether a rejection can last, as for missing replicas or a full disk. A new leader is found within moments. */
+    static boolean lasts(ErrorCode code) {
+        return code == ErrorCode.NOT_ENOUGH_REPLICAS || code == ErrorCode.STORAGE_ERROR;
+    }
+
+    /**
+     * Returns when a batch fails. If every attempt so far was rejected, the last one may get its reply a little late.
+     * Otherwise some of the sends to a full disk would end with an unknown outcome, only because of their retries.
+     */
+    static long expiryNs(PartitionQueue queue, BatchDelivery batch) {
+        final boolean expectsRejection = batch.state() == BatchDelivery.State.IN_FLIGHT
+                && !batch.maybeStored()
+                && !queue.obstacle().isEmpty();
+        return Deadlines.after(batch.records.deadlineNs(), expectsRejection ? LAST_REPLY_NS : 0);
+    }
+
+    /** Lasting rejections and internal errors back off. */
     long pauseNs(BatchDelivery batch, ErrorCode code, long nowNs) {
-        if (code != ErrorCode.NOT_ENOUGH_REPLICAS && code != ErrorCode.INTERNAL) {
+        if (!lasts(code) && code != ErrorCode.INTERNAL) {
             return isLimited ? LIMITED_RETRY_PAUSE_NS : RETRY_PAUSE_NS;
         }
         return Math.max(
@@ -56,7 +73,7 @@ final class Retries {
     TidemarkException undelivered(PartitionQueue queue, BatchDelivery batch, String why, String limit, long nowNs) {
         final String where = "topic=" + queue.topic() + ", partition=" + queue.partition() + ", records="
                 + batch.recordCount() + ", " + limit + ", lastFailure="
-                + (batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure())
+                + lastFailure(queue, batch)
                 + metadata.view().offlineClause(queue.topic(), queue.partition())
                 + connections.cluster().warning();
         final boolean isGone = metadata.isGone(queue.topic());
@@ -73,6 +90,15 @@ final class Retries {
         final String outcome =
                 Deadlines.passed(nowNs, batch.records.deadlineNs()) ? "not stored in time" : "not stored, " + why;
         return new DeliveryTimeoutException(ErrorCode.REQUEST_TIMED_OUT, outcome + ": " + where, false);
+    }
+
+    private String lastFailure(PartitionQueue queue, BatchDelivery batch) {
+        final boolean waitsForOthers =
+                batch.lastFailure().isEmpty() || ReplyKind.of(batch.lastCode()) == ReplyKind.SEQUENCE;
+        if (waitsForOthers && !queue.obstacle().isEmpty()) {
+            return queue.obstacle();
+        }
+        return batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure();
     }
 
     private String failureOfRoute(PartitionQueue queue) {

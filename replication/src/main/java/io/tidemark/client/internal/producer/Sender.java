@@ -23,6 +23,7 @@ import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.KafkaAppend;
 import io.tidemark.wire.MessageReader;
 import io.tidemark.wire.MessageWriter;
+import io.tidemark.wire.Schema;
 import io.tidemark.wire.TransactionRef;
 import io.tidemark.wire.sbe.ProduceReplyDecoder;
 import java.util.ArrayDeque;
@@ -444,7 +445,7 @@ final class Sender {
         final long earlyNs = agent.cluster().brokerWaitsForPool() ? Retries.earlyForPoolNs(config) : 0;
         do {
             for (BatchDelivery batch : queue.window()) {
-                final boolean isOver = Deadlines.passed(nowNs + earlyNs, batch.records.deadlineNs())
+                final boolean isOver = Deadlines.passed(nowNs + earlyNs, Retries.expiryNs(queue, batch))
                         || (isGone && batch.state() == BatchDelivery.State.TO_SEND);
                 if (batch.state() != BatchDelivery.State.DONE && isOver) {
                     failUndelivered(
@@ -568,13 +569,15 @@ final class Sender {
         // The message can be read only once, because reading advances the decoder.
         final String text = reply.message();
         queue.route().isConfirmed(code == ErrorCode.NONE);
+        queue.onReply(code, text);
         switch (ReplyKind.of(code)) {
             case STORED -> {
                 batch.succeed(config.acks() == Acks.NONE ? RecordPosition.NO_OFFSET : baseOffset);
                 gap(batch);
             }
             case RETRY_NOT_STORED, RETRY_MAYBE_STORED -> {
-                retry(batch, code, text, ReplyKind.of(code) == ReplyKind.RETRY_MAYBE_STORED);
+                final boolean isOpen = ReplyKind.of(code) == ReplyKind.RETRY_MAYBE_STORED;
+                retry(batch, code, text, isOpen && baseOffset != Schema.NOT_APPENDED);
                 checkRetries(queue, batch);
             }
             case SEQUENCE -> onSequenceRejected(queue, batch, code, text);
