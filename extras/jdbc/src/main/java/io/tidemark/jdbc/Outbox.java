@@ -59,7 +59,7 @@ public final class Outbox implements AutoCloseable {
                 .blockTimeout(sendTimeout);
         database = new Database(settings.source, "tidemark_outbox");
         OutboxSql sql = new OutboxSql(database, settings.name, settings.takeover);
-        RelayDatabase relayDatabase = new RelayDatabase(settings.takeover);
+        RelayDatabase relayDatabase = new RelayDatabase();
         GroupTable groups = new GroupTable(sql);
         WriterIdentity writer = new WriterIdentity(groups);
         sender = new RowInserter(sql, relayDatabase, writer);
@@ -72,10 +72,8 @@ public final class Outbox implements AutoCloseable {
         monitor = new OutboxMonitor(writer, floor, census, relay::hasSeenRows, settings.takeover);
         wakerThread = new Runner("tidemark-outbox-waker-" + settings.name, Runner.DETACHED).newThread(waker::run);
         monitorThread = new Runner("tidemark-outbox-monitor-" + settings.name, Runner.DETACHED).newThread(monitor::run);
-        relayThread = new Runner("tidemark-outbox-" + settings.name, Runner.DETACHED).newThread(relay::run, () -> {
-            relayDatabase.onStopped();
-            relay.cleanUp(closesClient);
-        });
+        relayThread = new Runner("tidemark-outbox-" + settings.name, Runner.DETACHED)
+                .newThread(relay::run, () -> relay.cleanUp(closesClient));
         wakerThread.start();
         monitorThread.start();
         relayThread.start();
@@ -99,12 +97,8 @@ public final class Outbox implements AutoCloseable {
      * Adds a record to the connection's transaction. It contacts no broker, and also works after {@link #close}. If
      * the transaction has {@code synchronous_commit = off}, it gets {@code local}.
      *
-     * <p>If the connection's database has the name of the relay's, but is on another server, the send succeeds. The
-     * outbox logs an error unless the relay reads that server within 10 s, as it does after a failover or an upgrade.
-     *
      * @param record without a timestamp, it gets the time at which it is published
-     * @throws IllegalStateException if the connection commits automatically, or its database has another name than the
-     *     relay's
+     * @throws IllegalStateException if the connection commits automatically, or its database is not the relay's
      * @throws IllegalArgumentException if the topic's name is invalid, or the record exceeds 15 MiB
      */
     public void send(Connection connection, ProducerRecord record) throws SQLException {

@@ -277,11 +277,12 @@ final class OutboxTable {
             throw new SQLException("the outbox's row in tidemark_outbox_group was deleted");
         }
         // A send compares its own database with this one, so that it inserts no row where the relay does not read.
-        relayDatabase.onRead(lines.get(0).database, lines.get(0).server);
+        Line first = lines.get(0);
+        relayDatabase.onRead(new RelayDatabase.Identity(first.database, first.server, first.group.suffix()));
         List<Head> own =
                 lines.stream().map(Line::head).filter(head -> head.id != 0).toList();
         // The first line only starts the recursion, so there are rows if there is a second one.
-        return new Survey(lines.get(0).group, own, lines.size() > 1, System.nanoTime());
+        return new Survey(first.group, own, lines.size() > 1, System.nanoTime());
     }
 
     /**

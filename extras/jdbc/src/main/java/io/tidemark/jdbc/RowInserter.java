@@ -17,8 +17,11 @@ final class RowInserter {
     private static final String INSERT = """
             INSERT INTO tidemark_outbox (name, topic, partition, timestamp_ms, key, value, headers)
             SELECT :name, ?::text, ?::integer, ?::bigint, ?::bytea, ?::bytea, ?::bytea
-            WHERE %s AND current_database() = ?::text
-            RETURNING %s, %s""".formatted(Database.DURABLE, RelayDatabase.SERVER, RelayDatabase.ADDRESS);
+            WHERE %s AND %s""".formatted(Database.DURABLE, RelayDatabase.IS_CURRENT);
+
+    /** The address is empty on a Unix socket. */
+    private static final String DESCRIBE =
+            "SELECT concat_ws(':', host(inet_server_addr()), inet_server_port()), current_database()";
 
     private final RelayDatabase relayDatabase;
     private final WriterIdentity writer;
@@ -38,20 +41,32 @@ final class RowInserter {
         if (bytes > RECORD_BYTES_MAX) {
             throw new IllegalArgumentException("the record exceeds 15 MiB: topic=" + topic + ", bytes=" + bytes);
         }
-        String database = relayDatabase.name();
+        RelayDatabase.Identity relay = relayDatabase.identity();
         @Nullable
         Object[] values = {
-            topic, record.partition(), record.timestamp(), record.key(), record.value(), headers, database
+            topic,
+            record.partition(),
+            record.timestamp(),
+            record.key(),
+            record.value(),
+            headers,
+            relay.name(),
+            relay.server(),
+            relay.suffix()
         };
-        try (PreparedStatement statement = Database.prepare(connection, insert, values);
-                ResultSet inserted = statement.executeQuery()) {
-            if (!inserted.next()) {
+        try (PreparedStatement statement = Database.prepare(connection, insert, values)) {
+            if (statement.executeUpdate() == 0) {
                 throw new IllegalStateException("cannot send through the outbox in a database that its relay does not"
-                        + " read: topic=" + topic + ", database=" + RelayDatabase.nameOf(connection)
-                        + ", relayDatabase=" + database
+                        + " read: topic=" + topic + ", " + describe(connection) + ", relayDatabase=" + relay.name()
                         + "; start an outbox for each database, on its own data source");
             }
-            relayDatabase.onSent(inserted.getString(1), inserted.getString(2), topic);
+        }
+    }
+
+    private static String describe(Connection connection) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(DESCRIBE);
+                ResultSet row = statement.executeQuery()) {
+            return row.next() ? "server=" + row.getString(1) + ", database=" + row.getString(2) : "";
         }
     }
 

@@ -16,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -139,35 +138,37 @@ class OutboxDatabasesTest extends DatabaseCase {
 
     // Both servers have a database of the same name.
     @Test
-    void shouldReportASendToAnotherServerUnlessTheRelayFollows() throws SQLException {
+    void shouldRejectASendToAnotherServerUnlessItHasTheRelaysDatabase() throws SQLException {
         LocalPostgres server = server("second").create().start();
+        DataSource first = connect(postgres, "tidemark");
         DataSource second = connect(server, "tidemark");
         closing(Inbox.open(second));
-        AtomicReference<DataSource> standard = new AtomicReference<>(connect(postgres, "tidemark"));
-        Outbox.Builder builder = Outbox.builder(routing(standard::get), name).takeover(Duration.ofSeconds(2));
-        List<String> log = outboxLog();
-        Supplier<Long> reports = () -> log.stream()
-                .filter(line -> line.contains("server=127.0.0.1:" + server.port() + ", topic=" + name))
-                .count();
-        Outbox outbox = closing(builder.start(client));
-        send(outbox, second, topic.record("k", "a"));
-        await(1L, reports);
-        send(outbox, second, topic.record("k", "b"));
-        outbox.close();
-        assertEquals(2L, reports.get());
+        AtomicReference<DataSource> standard = new AtomicReference<>(first);
+        Outbox outbox = closing(Outbox.builder(routing(standard::get), name).start(client));
 
-        // The second server replaces the first. The send holds the only connection, so the relay cannot notice yet.
-        HikariDataSource replaced = closing(Sql.pool(server.port(), "public"));
-        replaced.setMaximumPoolSize(1);
-        Outbox following = closing(Outbox.builder(routing(standard::get), name).start(client));
-        try (Connection connection = replaced.getConnection()) {
-            standard.set(replaced);
-            connection.setAutoCommit(false);
-            following.send(connection, topic.record("k", "c"));
+        Exception e = assertThrows(IllegalStateException.class, () -> send(outbox, second, topic.record("k", "no")));
+        assertTrue(e.getMessage().contains("server=127.0.0.1:" + server.port()), e::toString);
+        // Now the second server has an outbox of its own.
+        Sql.run(second, "INSERT INTO tidemark_outbox_group (name) VALUES ('" + name + "')");
+        assertThrows(IllegalStateException.class, () -> send(outbox, second, topic.record("k", "no")));
+
+        // It replaces the first, as in an upgrade by a dump, and the send reaches it before the relay.
+        String suffix = Sql.run(first, "SELECT suffix FROM tidemark_outbox_group WHERE name = '" + name + "'")
+                .get(0);
+        Sql.run(second, "UPDATE tidemark_outbox_group SET suffix = '" + suffix + "'");
+        send(outbox, second, topic.record("k", "a"));
+        standard.set(second);
+        await(List.of("a"), () -> values(name));
+    }
+
+    @Test
+    void shouldSendWhileTheRowWithTheSuffixIsMissing() throws SQLException {
+        Outbox outbox = closing(Outbox.builder(pool, name).start(client));
+        try (Connection connection = pool.getConnection()) {
+            Sql.run(connection, "DELETE FROM tidemark_outbox_group");
+            outbox.send(connection, topic.record("k", "a"));
             connection.commit();
         }
-        await(List.of("a", "b", "c"), () -> values(name));
-        following.close();
-        assertEquals(2L, reports.get());
+        await(List.of("a"), () -> values(name));
     }
 }
