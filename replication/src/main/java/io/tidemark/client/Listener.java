@@ -45,6 +45,17 @@ public interface Listener extends AutoCloseable {
     long waiting();
 
     /**
+     * Passes each record to the action that this listener's group could get from now on, as after a reset of its
+     * offsets or a resend. An inbox may forget all others. These are the topic's records, and the originals of the dead
+     * letters, delayed retries and resent copies in all topics that the client may read. A record can come several
+     * times, and copies from other topics come too. Blocks until all are read.
+     *
+     * @return false if the topic is not compacted and still has its first records. Nothing is read then
+     * @throws TidemarkException if a topic is unavailable
+     */
+    boolean forEachDeliverable(java.util.function.Consumer<ConsumedRecord> action);
+
+    /**
      * Begins no further attempt until {@link #resume}, and returns at once. The listener keeps its partitions. A pause
      * lasts through rebalances, and through a stop and a start.
      */

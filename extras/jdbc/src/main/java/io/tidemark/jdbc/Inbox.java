@@ -1,11 +1,13 @@
 package io.tidemark.jdbc;
 
+import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.DeadLetter;
 import io.tidemark.client.Listener;
 import io.tidemark.client.Message;
 import io.tidemark.client.OutboxId;
 import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.UnknownTopicException;
 import io.tidemark.jdbc.internal.Outages;
 import io.tidemark.log.thread.Runner;
 import java.net.SocketTimeoutException;
@@ -14,8 +16,11 @@ import java.sql.SQLException;
 import java.sql.SQLRecoverableException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
@@ -33,12 +38,11 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>The handler's transaction also inserts the group with the record's {@link OutboxId}, or else with its {@linkplain
- * DeadLetter.Origin origin}. Until that row expires, the group skips the record and its copies. If the transaction has
- * {@code synchronous_commit = off}, it gets {@code local}.
+ * DeadLetter.Origin origin} and a checksum. From then on, the group skips the record and its copies. If the transaction
+ * has {@code synchronous_commit = off}, it gets {@code local}.
  */
 public final class Inbox implements AutoCloseable {
-    /** How long a record is remembered by default: 14 days. */
-    public static final Duration DEFAULT_RETENTION = Duration.ofDays(14);
+    static final int RETENTION_DAYS_MAX = 36_500;
 
     private static final Logger LOG = LoggerFactory.getLogger(Inbox.class);
     private static final int EXPIRED_ROWS_MAX = 5000;
@@ -85,15 +89,20 @@ public final class Inbox implements AutoCloseable {
     private final InboxTable table;
     private final Outages outages;
     private final Thread expiry;
+    private final Semaphore wakes = new Semaphore(0);
+
+    /** The latest listener of each group and topic. */
+    private final Map<List<String>, Listener> followed = new ConcurrentHashMap<>();
+
     private volatile boolean isClosed;
 
-    private Inbox(DataSource source, Duration retention) throws SQLException {
+    private Inbox(DataSource source, @Nullable Duration retention) throws SQLException {
         this.source = source;
         database = new Database(source, "tidemark_inbox");
-        table = new InboxTable(database, retention);
+        table = new InboxTable(database, Objects.requireNonNullElse(retention, InboxSweep.UNTIL_SWEPT));
         outages = new Outages(() -> List.of(source));
         Runner runner = new Runner("tidemark-inbox", Runner.DETACHED);
-        Runnable step = this::expire;
+        Runnable step = retention == null ? this::sweep : this::expire;
         expiry = runner.newThread(() -> {
             while (!isClosed) {
                 runner.attempt(step);
@@ -102,19 +111,26 @@ public final class Inbox implements AutoCloseable {
         expiry.start();
     }
 
-    /** Opens an inbox with the {@linkplain #DEFAULT_RETENTION default retention}. */
+    /**
+     * Opens an inbox that remembers a record for as long as the cluster can deliver it again, and for at least 14 days.
+     * It creates the tables if they are missing. If the topic of a listener deletes records, a thread reads {@linkplain
+     * Listener#forEachDeliverable those that remain} once a week, and deletes the rows of the others.
+     *
+     * @throws SQLException if the database is unreachable or not PostgreSQL, or denies the tables
+     */
     public static Inbox open(DataSource source) throws SQLException {
-        return open(source, DEFAULT_RETENTION);
+        return new Inbox(source, null);
     }
 
     /**
-     * Creates the tables if they are missing, and starts a thread that deletes expired rows once a minute.
+     * Opens an inbox that forgets a record after a fixed time, and would then apply it again. It creates the tables if
+     * they are missing, and starts a thread that deletes expired rows once a minute.
      *
      * @param retention how long the records that this inbox applies are remembered: 1 ms to 36,500 days
      * @throws SQLException if the database is unreachable or not PostgreSQL, or denies the tables
      */
     public static Inbox open(DataSource source, Duration retention) throws SQLException {
-        if (retention.toDays() > 36_500 || retention.toMillis() < 1) {
+        if (retention.toDays() > RETENTION_DAYS_MAX || retention.toMillis() < 1) {
             throw new IllegalArgumentException("the inbox's retention must be 1 ms to 36,500 days: " + retention);
         }
         return new Inbox(source, retention);
@@ -123,12 +139,24 @@ public final class Inbox implements AutoCloseable {
     /** Starts a listener that handles each new record in a transaction. An outage of the database uses no attempts. */
     public <T> Listener start(Listener.Builder<T> listener, Handler<T> handler) {
         BatchHandler<T> single = (connection, messages) -> handler.handle(connection, messages.get(0));
-        return listener.temporaryIf(this::isOutage).start(message -> apply(List.of(message), single));
+        return follow(listener.temporaryIf(this::isOutage).start(message -> apply(List.of(message), single)));
     }
 
     /** Like {@link #start}, with one transaction for each {@linkplain Listener.Builder#startBatches batch}. */
     public <T> Listener startBatches(Listener.Builder<T> listener, int sizeMax, BatchHandler<T> handler) {
-        return listener.temporaryIf(this::isOutage).startBatches(sizeMax, messages -> apply(messages, handler));
+        return follow(listener.temporaryIf(this::isOutage).startBatches(sizeMax, messages -> apply(messages, handler)));
+    }
+
+    /**
+     * Lets the inbox delete the rows of a listener whose handler calls {@link #add} itself, once their records are
+     * gone. {@link #start} and {@link #startBatches} do this already.
+     *
+     * @return the listener
+     */
+    public Listener follow(Listener listener) {
+        followed.put(List.of(listener.status().group(), listener.status().topic()), listener);
+        wakes.release();
+        return listener;
     }
 
     private <T> void apply(List<Message<T>> messages, BatchHandler<T> handler) throws Exception {
@@ -228,6 +256,27 @@ public final class Inbox implements AutoCloseable {
         }
     }
 
+    private void sweep() {
+        followed.forEach((names, listener) -> {
+            try {
+                new InboxSweep(database, listener, () -> isClosed).runIfDue();
+            } catch (ClientClosedException closed) {
+                followed.remove(names, listener);
+            } catch (UnknownTopicException missing) {
+                // A restore may bring its records back.
+            } catch (SQLException | RuntimeException e) {
+                if (!isClosed) {
+                    LOG.warn(
+                            "cannot delete the inbox's rows of records that are gone, and tries again in an hour:"
+                                    + " topic={}, cause={}",
+                            listener.status().topic(),
+                            e.toString());
+                }
+            }
+        });
+        pause(Duration.ofHours(1));
+    }
+
     private void expire() {
         int deleted = 0;
         try {
@@ -236,17 +285,27 @@ public final class Inbox implements AutoCloseable {
         } catch (SQLException | RuntimeException e) {
             LOG.warn("cannot delete the inbox's expired rows, and tries again in a minute: {}", e.toString());
         }
-        if (deleted < EXPIRED_ROWS_MAX && !isClosed) {
-            Thread.interrupted();
-            LockSupport.parkNanos(TimeUnit.MINUTES.toNanos(1));
+        if (deleted < EXPIRED_ROWS_MAX) {
+            pause(Duration.ofMinutes(1));
         }
     }
 
-    /** Stops deleting expired rows. The listeners continue until they are closed. Idempotent. */
+    /** A call of the client can use up the thread's permit, so a semaphore keeps the wakes. */
+    private void pause(Duration time) {
+        try {
+            if (wakes.tryAcquire(time.toNanos(), TimeUnit.NANOSECONDS)) {
+                wakes.drainPermits();
+            }
+        } catch (InterruptedException e) {
+            // Only a close ends the thread.
+        }
+    }
+
+    /** Stops deleting rows. The listeners continue until they are closed. Idempotent. */
     @Override
     public void close() {
         isClosed = true;
-        LockSupport.unpark(expiry);
+        wakes.release();
         database.stop(expiry);
     }
 }

@@ -2,7 +2,6 @@ package io.tidemark.jdbc;
 
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.DeadLetter.Origin;
-import io.tidemark.client.OutboxId;
 import java.sql.Array;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -15,16 +14,17 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
- * The inbox's statements in a handler's transaction. A record has one row: that of its id, or else that of its origin.
- * An origin does not identify a record, because a new cluster uses the offsets again and an application can set equal
- * timestamps.
+ * The inbox's statements in a handler's transaction. A record is new if the row of its {@linkplain InboxKeys identity}
+ * is missing, unless an earlier release has stored its origin. Such an origin has no row of a checksum.
  *
- * <p>No statement reads the table in a serializable transaction. Ids begin with the time, so all workers of a group
- * insert into one page of the index. A read would lock that page, and PostgreSQL would abort the transactions that
- * overlap. An insert finds an equal row without such a lock. Thread-safe.
+ * <p>A serializable transaction reads the table only if a new identity meets a stored origin. Ids begin with the time,
+ * so all workers of a group insert into one page of the index. A read would lock that page, and PostgreSQL would abort
+ * the transactions that overlap. An insert finds an equal row without such a lock. Thread-safe.
  */
 final class InboxTable {
     private static final int LOCK_WAIT_SECONDS = 10;
@@ -72,6 +72,14 @@ final class InboxTable {
                         = (added.group_id, added.topic, ?::integer, ?::bigint, ?::bigint))
                 END""".formatted(Database.DURABLE);
 
+    /** Counts the rows of checksums that each origin has. The given rows are those of the checksum 0. */
+    private static final String COUNT_CHECKSUMS = """
+            SELECT *, (SELECT count(*) FROM tidemark_inbox
+                WHERE (group_id, topic, partition, record_offset)
+                        = (?::text, given.topic, given.partition, given.record_offset)
+                    AND timestamp_ms BETWEEN given.timestamp_ms AND given.timestamp_ms + 4294967295)
+            FROM %s""".formatted(ROWS);
+
     /**
      * What a statement has found.
      *
@@ -83,36 +91,75 @@ final class InboxTable {
 
     private final String addAll;
     private final String addOne;
+    private final String countChecksums;
     private final long retentionMs;
 
     InboxTable(Database database, Duration retention) {
         addAll = database.qualify(ADD_ALL);
         addOne = database.qualify(ADD_ONE);
+        countChecksums = database.qualify(COUNT_CHECKSUMS);
         retentionMs = retention.toMillis();
     }
 
-    /** Returns which records are new. Release 0.7 stored only origins, so a record with an id needs neither row. */
+    /** Returns which records are new. */
     boolean[] add(Connection connection, String group, List<ConsumedRecord> records) throws SQLException {
-        List<Origin> origins = records.stream().map(Origin::of).toList();
-        List<Origin> keys = records.stream().map(InboxTable::keyOf).toList();
+        List<InboxKeys> keys = records.stream().map(InboxKeys::of).toList();
+        List<Origin> rows = new ArrayList<>();
         Set<Origin> originsOfIds = new HashSet<>();
-        for (int i = 0; i < keys.size(); i++) {
-            if (!keys.get(i).equals(origins.get(i))) {
-                originsOfIds.add(origins.get(i));
-            }
+        for (InboxKeys key : keys) {
+            rows.add(key.identity());
+            (key.hasId() ? originsOfIds : rows).add(key.origin());
         }
-        Found found = insert(connection, group, keys, originsOfIds);
+        Found found = insert(connection, group, rows, originsOfIds);
         Set<Origin> stored = new HashSet<>(found.stored());
         stored.addAll(probe(connection, group, found));
+        List<InboxKeys> doubtful = keys.stream()
+                .filter(key -> found.added().contains(key.identity()))
+                .filter(key -> key.hasId()
+                        ? stored.contains(key.origin())
+                        : !found.added().contains(key.origin()))
+                .distinct()
+                .toList();
+        Set<Origin> unused = new HashSet<>(found.added());
+        appliedByEarlierRelease(connection, group, doubtful).forEach(key -> unused.remove(key.identity()));
 
         boolean[] isNew = new boolean[keys.size()];
         for (int i = 0; i < isNew.length; i++) {
-            isNew[i] = found.added().contains(keys.get(i))
-                    && !stored.contains(keys.get(i))
-                    && !stored.contains(origins.get(i));
-            stored.add(keys.get(i));
+            isNew[i] = unused.remove(keys.get(i).identity());
         }
         return isNew;
+    }
+
+    /** Of the records with a new identity and a stored origin, returns those whose origin had no checksum. */
+    private List<InboxKeys> appliedByEarlierRelease(Connection connection, String group, List<InboxKeys> doubtful)
+            throws SQLException {
+        if (doubtful.isEmpty()) {
+            return doubtful;
+        }
+        Map<Origin, Integer> justAdded = doubtful.stream()
+                .collect(Collectors.toMap(InboxTable::firstChecksum, key -> key.hasId() ? 0 : 1, Integer::sum));
+        List<Object> values = new ArrayList<>(List.of(group));
+        values.addAll(columns(connection, justAdded.keySet()));
+        Set<Origin> bare = new HashSet<>();
+        try (PreparedStatement statement = Database.prepare(connection, countChecksums, values.toArray());
+                ResultSet row = statement.executeQuery()) {
+            while (row.next()) {
+                if (row.getLong(5) == justAdded.getOrDefault(keyOf(row), 0)) {
+                    bare.add(keyOf(row));
+                }
+            }
+        }
+        return doubtful.stream()
+                .filter(key -> bare.contains(firstChecksum(key)))
+                .toList();
+    }
+
+    private static Origin firstChecksum(InboxKeys key) {
+        return InboxKeys.withChecksum(key.origin(), 0);
+    }
+
+    private static Origin keyOf(ResultSet row) throws SQLException {
+        return new Origin(row.getString(1), row.getInt(2), row.getLong(3), row.getLong(4));
     }
 
     /** Returns the unread origins that had a row. It inserts them, and then undoes that. */
@@ -130,22 +177,14 @@ final class InboxTable {
 
     /** Returns whether the record has its row. If not, it rolls the transaction back, because it has inserted one. */
     boolean confirm(Connection connection, String group, ConsumedRecord record) throws SQLException {
-        boolean isPresent = insertOne(connection, group, keyOf(record), Origin.of(record))
+        InboxKeys keys = InboxKeys.of(record);
+        boolean isPresent = insertOne(connection, group, keys.identity(), keys.origin())
                 .added()
                 .isEmpty();
         if (!isPresent) {
             connection.rollback();
         }
         return isPresent;
-    }
-
-    /** The row of an id has the partition -1, and the id's halves as its offset and timestamp. */
-    private static Origin keyOf(ConsumedRecord record) {
-        Origin origin = Origin.of(record);
-        return OutboxId.of(record)
-                .map(OutboxId::value)
-                .map(id -> new Origin(origin.topic(), -1, id.getMostSignificantBits(), id.getLeastSignificantBits()))
-                .orElse(origin);
     }
 
     private Found insert(Connection connection, String group, Collection<Origin> keys, Collection<Origin> origins)
@@ -165,7 +204,7 @@ final class InboxTable {
             Found found = new Found(new HashSet<>(), new HashSet<>(), new HashSet<>());
             try (ResultSet row = statement.executeQuery()) {
                 while (row.next()) {
-                    Origin key = new Origin(row.getString(1), row.getInt(2), row.getLong(3), row.getLong(4));
+                    Origin key = keyOf(row);
                     switch (String.valueOf(row.getString(5))) {
                         case "added" -> found.added().add(key);
                         case "stored" -> found.stored().add(key);

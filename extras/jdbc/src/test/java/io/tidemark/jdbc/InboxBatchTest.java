@@ -81,10 +81,10 @@ class InboxBatchTest extends DatabaseCase {
     /** Repeats its batches until the driver and the server have prepared the statement. */
     private void assertFindsTheNewRecords(Connection connection) throws SQLException {
         for (int at = 0; at < 60; at += 10) {
-            // The row of offset 2 is also what release 0.7 has stored for a record with an id.
-            assertArrayEquals(
-                    new boolean[] {true, true, true},
-                    apply(connection, List.of(plain(at), withId(at + 1, at), plain(at + 2))));
+            // Release 0.7 has stored only the origin of a record with an id, and 0.9 of one without.
+            sql("INSERT INTO tidemark_inbox SELECT '%1$s', '%1$s', 0, n, 7, now() FROM generate_series(%2$d, %3$d) n"
+                    .formatted(name, at + 2, at + 3));
+            assertArrayEquals(new boolean[] {true, true}, apply(connection, List.of(plain(at), withId(at + 1, at))));
             List<ConsumedRecord> batch = List.of(
                     plain(at + 5),
                     plain(at),
@@ -95,9 +95,10 @@ class InboxBatchTest extends DatabaseCase {
                     withId(at + 7, at + 2),
                     withId(at + 5, at + 3),
                     withId(at + 4, at + 4),
-                    plain(at + 4));
+                    plain(at + 4),
+                    plain(at + 3));
             assertArrayEquals(
-                    new boolean[] {true, false, false, false, true, false, false, false, true, true},
+                    new boolean[] {true, false, false, false, true, false, false, true, true, true, false},
                     apply(connection, batch));
             assertArrayEquals(new boolean[batch.size()], apply(connection, batch));
         }

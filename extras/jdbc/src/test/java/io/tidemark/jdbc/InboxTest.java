@@ -191,6 +191,34 @@ class InboxTest extends DatabaseCase {
         assertFalse(apply(isolation, recordAt(9, applied)));
     }
 
+    private ConsumedRecord plainAt(long offset, String key, String value) {
+        ProducerRecord sent = topic.record(key, value);
+        return new ConsumedRecord(new RecordPosition(name, 0, offset), 7, sent.key(), sent.value(), List.of());
+    }
+
+    // A new cluster uses the offsets again, and the application sets equal timestamps.
+    @ParameterizedTest
+    @ValueSource(ints = {TRANSACTION_READ_COMMITTED, TRANSACTION_REPEATABLE_READ, TRANSACTION_SERIALIZABLE})
+    void shouldTellRecordsAtOnePositionApartUnlessAnEarlierReleaseStoredIt(int isolation) throws SQLException {
+        List<ConsumedRecord> records = List.of(
+                plainAt(0, "k", "v"),
+                plainAt(0, "k", "w"),
+                plainAt(0, "kv", ""),
+                plainAt(0, "kv", null),
+                recordAt(0, new OutboxId(new UUID(1, 2))));
+        for (boolean isFirst : List.of(true, false)) {
+            for (ConsumedRecord record : records) {
+                assertEquals(isFirst, apply(isolation, record));
+            }
+        }
+        // Release 0.9 skips a record whose position has this row.
+        assertEquals(List.of("7"), sql("SELECT timestamp_ms FROM tidemark_inbox WHERE partition = 0"));
+
+        sql("INSERT INTO tidemark_inbox VALUES ('%1$s', '%1$s', 0, 1, 7, now() + '1h')".formatted(name));
+        assertFalse(apply(isolation, plainAt(1, "k", "v")));
+        assertFalse(apply(isolation, plainAt(1, "k", "v")));
+    }
+
     // Had each read the page that both write, PostgreSQL would abort one of them.
     @Test
     void shouldLetSerializableBatchesOverlap() throws SQLException {
@@ -265,7 +293,7 @@ class InboxTest extends DatabaseCase {
             connection.commit();
         }
         sql("INSERT INTO tidemark_inbox SELECT '', '', 0, n, 0, now() FROM generate_series(1, 5001) n");
-        closing(Inbox.open(pool));
-        await(List.of("2"), () -> sql("SELECT DISTINCT timestamp_ms FROM tidemark_inbox"));
+        closing(Inbox.open(pool, Duration.ofDays(1)));
+        await(List.of("2"), () -> sql("SELECT DISTINCT timestamp_ms FROM tidemark_inbox WHERE partition = 0"));
     }
 }

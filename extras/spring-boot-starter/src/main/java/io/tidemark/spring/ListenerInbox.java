@@ -57,7 +57,7 @@ final class ListenerInbox implements AutoCloseable {
         definition.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
         try {
             if (inbox == null) {
-                inbox = Inbox.open(database.source(), Objects.requireNonNullElse(retention, Inbox.DEFAULT_RETENTION));
+                inbox = retention == null ? Inbox.open(database.source()) : Inbox.open(database.source(), retention);
             }
             return new Transactions(inbox, database, definition, new ReadOnlyErrors(beans));
         } catch (SQLException e) {

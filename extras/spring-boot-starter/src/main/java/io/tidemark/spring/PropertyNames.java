@@ -113,9 +113,10 @@ final class PropertyNames {
     static final ConfigKey INBOX_RETENTION = add(
             Target.STARTER,
             SPRING_BOOT
-                    .define("tidemark.inbox.retention", "14d")
+                    .define("tidemark.inbox.retention", "")
+                    .defaultInWords("As long as the record can be delivered again")
                     .describedAs("How long a listener with an inbox remembers a record, with the unit `s`, `m`, `h` or"
-                            + " `d`"));
+                            + " `d`. After that, it would apply the record again"));
     static final ConfigKey BACKUP_LOCATION = add(
             Target.STARTER,
             SPRING_BOOT

@@ -1,9 +1,11 @@
 package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** What the application holds of a listener. Each start makes a new {@link ClientListener}. Thread-safe. */
@@ -34,6 +36,11 @@ final class ListenerControl implements Listener {
     public long waiting() {
         final ClientListener started = latest;
         return started == null ? 0 : started.waiting();
+    }
+
+    @Override
+    public boolean forEachDeliverable(Consumer<ConsumedRecord> action) {
+        return new DeliverableRecords(owner.client(), settings, action).read();
     }
 
     @Override

@@ -1,0 +1,106 @@
+package io.tidemark.client.internal.listener;
+
+import io.tidemark.client.AuthorizationException;
+import io.tidemark.client.Client;
+import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.DeadLetter;
+import io.tidemark.client.Listener;
+import io.tidemark.client.RecordPosition;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.client.UnknownTopicException;
+import io.tidemark.client.internal.support.RetryTopics;
+import io.tidemark.log.TopicPartition;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+
+/** One run of {@link Listener#forEachDeliverable}. Not thread-safe. */
+final class DeliverableRecords {
+    private final Client client;
+    private final ListenerSettings settings;
+    private final Consumer<ConsumedRecord> action;
+
+    DeliverableRecords(Client client, ListenerSettings settings, Consumer<ConsumedRecord> action) {
+        this.client = client;
+        this.settings = settings;
+        this.action = action;
+    }
+
+    /**
+     * Copies move while this reads. A dead letter that is resent meanwhile is found before the topic is read or in it,
+     * and a record that fails meanwhile is found in the topic or after it.
+     */
+    boolean read() {
+        if (!mayHaveDeleted()) {
+            return false;
+        }
+        readCopies();
+        StoredRecords.read(client, settings.topic(), Long.MAX_VALUE, records -> {
+            records.forEach(action);
+            return true;
+        });
+        readCopies();
+        return true;
+    }
+
+    private boolean mayHaveDeleted() {
+        TopicDescription topic = client.admin().describeTopic(settings.topic());
+        if (topic.settings().getOrDefault("cleanup.policy", "").contains("compact")) {
+            return true;
+        }
+        List<TopicPartition> partitions = topic.partitions().stream()
+                .map(partition -> new TopicPartition(settings.topic(), partition.partition()))
+                .toList();
+        try (var consumer = client.consumer()) {
+            return consumer.beginningOffsets(partitions).values().stream().anyMatch(offset -> offset > 0);
+        }
+    }
+
+    /** Any group's dead letter returns to all groups, and nothing lists the topics that have such letters. */
+    private void readCopies() {
+        List<String> others = client.admin().listTopics().stream()
+                .filter(topic -> !topic.equals(settings.topic()))
+                .toList();
+        // Records move from retry topics to dead letters, so they are read in that order.
+        others.stream().filter(RetryTopics::matches).forEach(this::readIfCopies);
+        others.stream().filter(topic -> !RetryTopics.matches(topic)).forEach(this::readIfCopies);
+    }
+
+    /** Leaves a topic after its first records, unless one of them is a copy. */
+    private void readIfCopies(String topic) {
+        AtomicBoolean hasCopies = new AtomicBoolean();
+        try {
+            StoredRecords.read(client, topic, Long.MAX_VALUE, records -> {
+                for (ConsumedRecord record : records) {
+                    if (isCopy(record)) {
+                        hasCopies.set(true);
+                        action.accept(originalOf(record));
+                    }
+                }
+                return hasCopies.get();
+            });
+        } catch (AuthorizationException | UnknownTopicException unreadable) {
+            // It belongs to another application, or was deleted meanwhile.
+        }
+    }
+
+    private static boolean isCopy(ConsumedRecord record) {
+        return RetryTopics.matches(record.topic())
+                || record.header(DeadLetter.Origin.HEADER) != null
+                || DeadLetter.of(record).isPresent();
+    }
+
+    private ConsumedRecord originalOf(ConsumedRecord copy) {
+        if (RetryTopics.matches(copy.topic())) {
+            return History.of(copy, settings).original();
+        }
+        return DeadLetter.of(copy)
+                .map(letter -> new ConsumedRecord(
+                        new RecordPosition(letter.topic(), letter.partition(), letter.offset()),
+                        letter.timestamp(),
+                        copy.key(),
+                        copy.value(),
+                        DeadLetter.originalHeaders(copy)))
+                .orElse(copy);
+    }
+}
