@@ -38,6 +38,7 @@ module tidemark.replication {
 
     // For the Spring Boot starter.
     exports io.tidemark.client.internal to io.tidemark.spring;
+    exports io.tidemark.client.internal.producer to io.tidemark.spring;
 
     // For the backup.
     exports io.tidemark.client.internal.agent to io.tidemark.backup;

@@ -6,7 +6,6 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.log.thread.Runner;
 import io.tidemark.text.LogText;
 import java.lang.reflect.Method;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,14 +79,11 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
     private void startAll() {
         // Checks all methods first, so that none runs in an application that fails to start.
         Map<String, Supplier<Listener>> starts = new LinkedHashMap<>();
-        List<ListenerMethod> methods = new ArrayList<>();
+        ListenerTypes types = new ListenerTypes();
         for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
-            methodsOf(name).forEach((method, annotation) -> {
-                ListenerMethod prepared = prepare(name, method, annotation, starts);
-                methods.forEach(prepared::warnOfOtherType);
-                methods.add(prepared);
-            });
+            methodsOf(name).forEach((method, annotation) -> prepare(name, method, annotation, starts, types));
         }
+        types.check();
         if (beans.getBeanNamesForType(NewTopic.class).length > 0) {
             beans.getBeanProvider(Client.class).ifUnique(client -> topics.create(client, name -> true));
         }
@@ -145,8 +141,12 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
         }
     }
 
-    private ListenerMethod prepare(
-            String name, Method method, TidemarkListener annotation, Map<String, Supplier<Listener>> starts) {
+    private void prepare(
+            String name,
+            Method method,
+            TidemarkListener annotation,
+            Map<String, Supplier<Listener>> starts,
+            ListenerTypes types) {
         Client client = beans.getBeanProvider(Client.class).getIfUnique();
         try {
             if (client == null) {
@@ -156,10 +156,10 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
             Listener.Builder<Object> builder =
                     handler.builder(client, new Codecs(beans, beans.getBeanClassLoader()), this::applyDefaults);
             String id = handler.id(name);
-            if (starts.put(id, () -> start(method, handler, builder)) != null) {
+            if (starts.put(id, () -> types.guard(handler, start(method, handler, builder))) != null) {
                 throw new IllegalArgumentException("another method has the same id: id=" + id);
             }
-            return handler;
+            types.add(handler);
         } catch (IllegalArgumentException | BeanExpressionException | TypeMismatchException e) {
             throw invalid(method, e);
         }

@@ -50,6 +50,7 @@ final class ListenerMethod {
     private final ResolvableType valueType;
     private final String topic;
     private final String group;
+    private final boolean startsAutomatically;
     private final ListenerInbox.@Nullable Transactions inbox;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
@@ -88,6 +89,9 @@ final class ListenerMethod {
         this.valueType = takesMessage ? parameter.getGeneric(0) : parameter;
         this.topic = text(annotation.topic());
         this.group = text(annotation.group());
+        String autoStart = text(annotation.autoStart());
+        this.startsAutomatically = autoStart.isEmpty()
+                || Boolean.TRUE.equals(beans.getTypeConverter().convertIfNecessary(autoStart, Boolean.class));
         this.inbox = annotation.inbox() ? openInbox() : null;
     }
 
@@ -141,21 +145,37 @@ final class ListenerMethod {
         return id.isEmpty() ? beanName + "." + declared.getName() + suffix : id;
     }
 
+    boolean sharesPartitionsWith(ListenerMethod other) {
+        return topic.equals(other.topic) && group.equals(other.group);
+    }
+
+    boolean startsAutomatically() {
+        return startsAutomatically;
+    }
+
+    boolean hasTypeOf(ListenerMethod other) {
+        return typeName().equals(other.typeName());
+    }
+
     /** Jackson decodes an event as another type without an error if it may ignore the unknown fields. */
-    void warnOfOtherType(ListenerMethod other) {
-        boolean isSameType = valueType.toString().equals(other.valueType.toString());
-        if (topic.equals(other.topic) && group.equals(other.group) && !isSameType) {
-            LOG.warn(
-                    "two listener methods of one group take different types, but divide the topic's partitions, so"
-                            + " each also gets the events of the other's type: topic={}, group={}, methods=[{}({}),"
-                            + " {}({})]; use one method for a common supertype, or a topic for each type",
-                    LogText.escape(topic),
-                    LogText.escape(group),
-                    ClassUtils.getQualifiedMethodName(other.declared),
-                    other.valueType,
-                    ClassUtils.getQualifiedMethodName(declared),
-                    valueType);
+    void requireTypeOf(ListenerMethod other) {
+        if (!hasTypeOf(other)) {
+            throw new InvalidPropertiesException("two @TidemarkListener methods of one group take different types, but"
+                    + " divide the topic's partitions, so each would get the other's events: topic="
+                    + LogText.escape(topic) + ", group=" + LogText.escape(group) + ", methods=[" + other.describe()
+                    + ", " + describe() + "]; use one method for a common supertype with @JsonTypeInfo, or a topic"
+                    + " for each type. If both methods must get every record, give each its own group");
         }
+    }
+
+    private String typeName() {
+        return valueType.hasGenerics()
+                ? valueType.toString()
+                : ClassUtils.resolvePrimitiveIfNecessary(valueType.toClass()).getTypeName();
+    }
+
+    private String describe() {
+        return ClassUtils.getQualifiedMethodName(declared) + "(" + typeName() + ")";
     }
 
     private String text(String value) {
@@ -186,10 +206,7 @@ final class ListenerMethod {
         ifSet(annotation.attempts(), value -> builder.attempts(Integer.parseInt(value)));
         ifSet(annotation.backoff(), value -> builder.backoff(DurationStyle.detectAndParse(value)));
         ifSet(annotation.retryAfter(), value -> builder.retryAfter(delays(value)));
-        ifSet(
-                annotation.autoStart(),
-                value -> builder.autoStart(
-                        Boolean.TRUE.equals(beans.getTypeConverter().convertIfNecessary(value, Boolean.class))));
+        ifSet(annotation.autoStart(), value -> builder.autoStart(startsAutomatically));
         // The rule that is added last decides.
         List<Class<? extends Throwable>> temporary = List.of(annotation.temporaryErrors());
         Stream.of(annotation.finalErrors()).forEach(builder::finalError);
@@ -223,9 +240,10 @@ final class ListenerMethod {
 
     Listener start(Listener.Builder<Object> builder) {
         warnOfOtherThreads(annotation.transactional());
-        return batch.isPresent()
+        Listener listener = batch.isPresent()
                 ? builder.startBatches(batch.getAsInt(), this::handle)
                 : builder.start(message -> handle(List.of(message)));
+        return inbox == null ? listener : inbox.inbox().follow(listener);
     }
 
     private void warnOfOtherThreads(boolean isTransactional) {
@@ -264,7 +282,7 @@ final class ListenerMethod {
     private void invoke(List<Message<Object>> messages, Observation observation) throws Exception {
         List<@Nullable Object> arguments = new ArrayList<>(messages.size());
         messages.forEach(message -> arguments.add(argument(message, observation)));
-        Delivery delivery = Delivery.begin(messages.get(0), inbox != null);
+        Delivery delivery = Delivery.begin(messages.get(0));
         try (delivery) {
             Object result = method.invoke(bean, batch.isPresent() ? arguments : arguments.get(0));
             if (result instanceof Future<?> future) {

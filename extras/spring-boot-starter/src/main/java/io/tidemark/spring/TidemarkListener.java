@@ -57,7 +57,7 @@ public @interface TidemarkListener {
     /**
      * Whether the method's writes to PostgreSQL take effect once for each record. It then runs in a database
      * transaction, which any exception rolls back, and is not called for a record that its group has applied. It must
-     * return void, and send only through {@link TidemarkOutbox}.
+     * return void, and sends through {@link TidemarkOutbox}.
      */
     boolean inbox() default false;
 

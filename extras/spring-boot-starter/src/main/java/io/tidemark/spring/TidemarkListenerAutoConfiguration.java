@@ -41,7 +41,15 @@ public final class TidemarkListenerAutoConfiguration {
     @ConditionalOnMissingBean(name = BeanNames.PREFIX + "tidemarkTemplate")
     TidemarkTemplate tidemarkTemplate(
             Client client, ConfigurableListableBeanFactory beans, TopicBeans topics, Traces traces) {
-        return new TidemarkTemplate(client, new Codecs(beans, beans.getBeanClassLoader()), topics, traces);
+        Codecs codecs = new Codecs(beans, beans.getBeanClassLoader());
+        return new TidemarkTemplate(
+                new SharedProducer(client, topics), codecs, traces, /* ignoresTransactions= */ false);
+    }
+
+    @Bean(BeanNames.PREFIX + "tidemarkTransactionWatcher")
+    @ConditionalOnClass(name = ApplicationDatabase.SPRING_LISTENER)
+    static TransactionWatcher tidemarkTransactionWatcher() {
+        return new TransactionWatcher();
     }
 
     @Bean(BeanNames.PREFIX + "tidemarkOutboxTransactions")

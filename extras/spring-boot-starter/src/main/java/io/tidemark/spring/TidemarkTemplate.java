@@ -1,58 +1,51 @@
 package io.tidemark.spring;
 
 import io.micrometer.observation.Observation;
-import io.tidemark.client.Client;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.RecordHeader;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.Topic;
 import io.tidemark.client.ValueCodec;
-import io.tidemark.text.LogText;
-import java.time.Duration;
+import io.tidemark.client.internal.producer.SendStage;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Encodes and sends values, with the current trace in their headers. A record that already has a
  * {@code traceparent} keeps it. Thread-safe.
  *
- * <p>A send does not join a database transaction. For that, use {@link TidemarkOutbox}.
+ * <p>A send in an open, writable transaction of Spring throws {@link IllegalStateException}, because a rollback could
+ * not take the record back. Use {@link TidemarkOutbox}, send after the commit, or call {@link #evenOnRollback}.
  *
  * <p>If a {@link TidemarkListener} method sends on its own thread, its offset is committed only after these records are
  * stored. In a transactional listener, they are stored with the offset after the method has returned. Their futures
- * then complete at once, with {@link RecordPosition#NO_OFFSET}. A send on any other thread is outside the transaction,
- * so use {@link io.tidemark.client.Message#send} there.
+ * then complete at once, with {@link RecordPosition#NO_OFFSET}. Such a method may also send in a database transaction,
+ * whose rollback drops the record. A send on any other thread is outside the listener's transaction, so use
+ * {@link io.tidemark.client.Message#send} there.
  */
 public final class TidemarkTemplate implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(TidemarkTemplate.class);
-    private static final long WARN_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
-
-    private final Client client;
+    private final SharedProducer producer;
     private final Codecs codecs;
-    private final TopicBeans topicBeans;
     private final Traces traces;
-    private final Set<String> prepared = ConcurrentHashMap.newKeySet();
-    private final AtomicLong warnAtNs = new AtomicLong(System.nanoTime());
-    private final Lock opening = new ReentrantLock();
-    private volatile @Nullable Producer producer;
+    private final boolean ignoresTransactions;
 
-    TidemarkTemplate(Client client, Codecs codecs, TopicBeans topicBeans, Traces traces) {
-        this.client = client;
+    TidemarkTemplate(SharedProducer producer, Codecs codecs, Traces traces, boolean ignoresTransactions) {
+        this.producer = producer;
         this.codecs = codecs;
-        this.topicBeans = topicBeans;
         this.traces = traces;
+        this.ignoresTransactions = ignoresTransactions;
+    }
+
+    /**
+     * Returns a view of this template that sends at once, whatever becomes of the thread's database transaction or of
+     * a transactional listener's attempt. It suits a record that is true in either case, such as one for an audit.
+     */
+    public TidemarkTemplate evenOnRollback() {
+        return new TidemarkTemplate(producer, codecs, traces, /* ignoresTransactions= */ true);
     }
 
     /**
@@ -73,66 +66,39 @@ public final class TidemarkTemplate implements AutoCloseable {
 
     /** Like {@link Producer#send(ProducerRecord)}. */
     public CompletableFuture<RecordPosition> send(ProducerRecord record) {
-        prepare(record.topic());
+        producer.prepare(record.topic());
         List<RecordHeader> headers = new ArrayList<>();
         Observation observation = traces.ofSend(record.topic(), headers).start();
         CompletableFuture<RecordPosition> result;
         try {
-            result = Delivery.send(Traces.withTrace(record, headers), this::producer);
+            ProducerRecord traced = Traces.withTrace(record, headers);
+            result = ignoresTransactions ? Delivery.sendNow(traced, producer) : Delivery.send(traced, producer);
         } catch (RuntimeException e) {
             observation.error(e).stop();
             throw e;
         }
-        var unused = result.whenComplete((position, failure) -> {
+        BiConsumer<RecordPosition, @Nullable Throwable> finish = (position, failure) -> {
             if (failure != null) {
                 observation.error(failure);
-                warn(failure);
             }
             observation.stop();
-        });
+        };
+        if (result instanceof SendStage<RecordPosition> send) {
+            // With whenComplete, the producer would take a failure for seen, although the caller may ignore it.
+            send.watch(finish);
+        } else {
+            var unused = result.whenComplete(finish);
+        }
         return result;
     }
 
-    /** Creates the topic of a bean for a send during the application's start. */
-    private void prepare(String topic) {
-        if (!prepared.contains(topic)) {
-            topicBeans.create(client, topic::equals);
-            if (prepared.size() < Codecs.TOPICS_MAX) {
-                prepared.add(topic);
-            }
-        }
-    }
-
-    private Producer producer() {
-        Producer open = producer;
-        if (open != null) {
-            return open;
-        }
-        opening.lock();
-        try {
-            open = Objects.requireNonNullElseGet(producer, client::producer);
-            producer = open;
-            return open;
-        } finally {
-            opening.unlock();
-        }
-    }
-
-    /** Many callers ignore the future. */
-    private void warn(Throwable failure) {
-        long nowNs = System.nanoTime();
-        long dueNs = warnAtNs.get();
-        if (nowNs - dueNs >= 0 && warnAtNs.compareAndSet(dueNs, nowNs + WARN_INTERVAL_NS)) {
-            LOG.warn("a send has failed; at most one is logged per second: {}", LogText.escape(failure));
-        }
-    }
-
-    /** Waits for the incomplete sends. Spring calls this when the application stops. */
+    /**
+     * Waits for the incomplete sends. Spring calls this when the application stops.
+     *
+     * @throws io.tidemark.client.FailedSendsException if sends have failed {@linkplain Producer#flush() unseen}
+     */
     @Override
     public void close() {
-        Producer open = producer;
-        if (open != null) {
-            open.close(Duration.ofSeconds(30));
-        }
+        producer.close();
     }
 }

@@ -169,7 +169,7 @@ final class BeanNamesTest {
 
     @Test
     void shouldLetATemplateOfThePlainNameReplaceTheStarters() {
-        TidemarkTemplate own = new TidemarkTemplate(null, null, null, null);
+        TidemarkTemplate own = new TidemarkTemplate(null, null, null, false);
 
         runner().withBean("tidemarkTemplate", TidemarkTemplate.class, () -> own)
                 .run(context -> assertSame(own, context.getBean(TidemarkTemplate.class)));

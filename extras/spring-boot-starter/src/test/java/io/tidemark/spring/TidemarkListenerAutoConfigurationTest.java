@@ -5,10 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.observation.Observation;
 import io.micrometer.observation.ObservationHandler;
 import io.micrometer.observation.ObservationRegistry;
@@ -16,6 +12,7 @@ import io.micrometer.observation.transport.ReceiverContext;
 import io.micrometer.observation.transport.SenderContext;
 import io.tidemark.client.Client;
 import io.tidemark.client.DeadLetter;
+import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.Message;
@@ -34,6 +31,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -42,7 +40,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.slf4j.LoggerFactory;
 import org.springframework.boot.actuate.health.HealthIndicator;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -226,13 +223,16 @@ final class TidemarkListenerAutoConfigurationTest {
         @TidemarkListener(topic = "orders", group = "same", batch = "5", autoStart = "false")
         void onSeveral(List<Event> events) {}
 
-        @TidemarkListener(topic = "orders", group = "split", autoStart = "false")
-        void onPlaced(Placed event) {}
+        @TidemarkListener(topic = "orders", group = "other", autoStart = "false")
+        void onOtherGroup(Placed event) {}
     }
 
-    static class Cancellations {
-        @TidemarkListener(topic = "${topic:orders}", group = "split", autoStart = "false")
-        void onCancelled(Cancelled event) {}
+    static class Split extends Orders {
+        @TidemarkListener(id = "placed", topic = "orders", group = "split", autoStart = "${placed:}")
+        void onPlaced(Placed event) {}
+
+        @TidemarkListener(id = "cancelled", topic = "${topic:orders}", group = "split", autoStart = "${cancelled:}")
+        void onCancelled(Message<Cancelled> event) {}
     }
 
     private ApplicationContextRunner with(Class<?>... beans) {
@@ -295,28 +295,34 @@ final class TidemarkListenerAutoConfigurationTest {
 
     @Test
     @Tag("slow")
-    void shouldGiveOneMethodSeveralTypesAndWarnOfAMethodForEach() {
-        Logger logger = (Logger) LoggerFactory.getLogger(TidemarkListener.class);
-        ListAppender<ILoggingEvent> log = new ListAppender<>();
-        log.start();
-        logger.setLevel(Level.WARN);
-        logger.addAppender(log);
-        try {
-            with(OrderEvents.class, Events.class, Cancellations.class).run(context -> {
-                TidemarkTemplate template = context.getBean(TidemarkTemplate.class);
-                Stream.of(new Placed("a", 1), new Cancelled("a"), new Placed("b", 2))
-                        .forEach(event -> template.send("orders", null, event).join());
-                await(
-                        "the events",
-                        () -> context.getBean(OrderEvents.class).open.equals(Map.of("b", 2)));
-            });
-        } finally {
-            logger.detachAppender(log);
-            logger.setLevel(null);
-        }
-        assertEquals(1, log.list.size(), log.list::toString);
-        String warning = log.list.get(0).getFormattedMessage();
-        assertTrue(warning.matches(".*group=split.*onPlaced.*onCancelled.*"), warning);
+    void shouldGiveOneMethodSeveralTypes() {
+        with(OrderEvents.class, Events.class).run(context -> {
+            TidemarkTemplate template = context.getBean(TidemarkTemplate.class);
+            Stream.of(new Placed("a", 1), new Cancelled("a"), new Placed("b", 2))
+                    .forEach(event -> template.send("orders", null, event).join());
+            await("the events", () -> context.getBean(OrderEvents.class).open.equals(Map.of("b", 2)));
+        });
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldFailTheStartWithAMethodForEachType() {
+        assertStartFails(with(Split.class), "common supertype with @JsonTypeInfo, or a topic for each type");
+        assertStartFails(with(Split.class).withPropertyValues("placed=false", "cancelled=false"), "group=split");
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldRunOnlyOneOfTwoAlternativesWithDifferentTypes() {
+        with(Split.class).withPropertyValues("cancelled=false").run(context -> {
+            ListenerRegistry registry = context.getBean(ListenerRegistry.class);
+            Exception e = assertThrows(RuntimeException.class, registry.get("cancelled")::start);
+            assertTrue(e.getMessage().matches(".*group=split.*onPlaced.*onCancelled.*"), e::toString);
+
+            registry.get("placed").stop();
+            registry.get("cancelled").start();
+            assertTrue(registry.get("cancelled").status().isHealthy());
+        });
     }
 
     @Test
@@ -324,6 +330,22 @@ final class TidemarkListenerAutoConfigurationTest {
         String source = Files.readString(Path.of("src/test/java/io/tidemark/spring/OrderEvents.java"));
         String guide = Files.readString(Path.of("../../docs/reference/listeners.md"));
         assertTrue(guide.contains(source.substring(source.indexOf("@Service"))));
+    }
+
+    @Test
+    @Tag("slow")
+    void shouldLeaveAFailureUnseenIfTheCallerIgnoresIt() {
+        with(Orders.class).run(context -> {
+            TidemarkTemplate template = context.getBean(TidemarkTemplate.class);
+            byte[] tooLarge = new byte[2 << 20];
+            assertThrows(CompletionException.class, template.send("orders", null, tooLarge)::join);
+            CompletableFuture<?> ignored = template.send("receipts", null, tooLarge);
+            await("the failure", ignored::isDone);
+
+            String message =
+                    assertThrows(FailedSendsException.class, template::close).getMessage();
+            assertTrue(message.contains("count=1, first=[topic=receipts"), message);
+        });
     }
 
     @Test

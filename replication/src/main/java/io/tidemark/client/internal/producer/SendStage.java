@@ -16,7 +16,7 @@ import java.util.function.Function;
  * The future of a send, or a stage that depends on it. It tells the send when the application is given a failure, or
  * adds a stage that will be. A stage such as {@code thenAccept} only passes the failure on to another of these.
  */
-abstract class SendStage<T> extends CompletableFuture<T> {
+public abstract class SendStage<T> extends CompletableFuture<T> {
     abstract SendFuture send();
 
     @Override
@@ -25,7 +25,7 @@ abstract class SendStage<T> extends CompletableFuture<T> {
     }
 
     /** Adds an action that does not count as the application's look at a failure. */
-    final void watch(BiConsumer<? super T, ? super Throwable> action) {
+    public final void watch(BiConsumer<? super T, ? super Throwable> action) {
         var unused = super.whenComplete(action);
     }
 
