@@ -14,10 +14,13 @@ import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.agrona.concurrent.SystemEpochClock;
 import org.agrona.concurrent.SystemNanoClock;
@@ -29,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Root leaves a log that its service can still use, and an error names the file that permissions deny. */
+/** Others get no rights, root leaves a log that its service can use, and an error names a file that is denied. */
 @EnabledOnOs(OS.LINUX)
 class FileOwnerTest {
     @TempDir
@@ -98,6 +101,44 @@ class FileOwnerTest {
         Shell.run(root, "chmod 1777 data");
         append();
         assertOwnedByService(data.resolve("log-0"));
+    }
+
+    @Test
+    void shouldGiveOthersNoRightsAndKeepTheGroupOfAVolume() throws Exception {
+        Shell.run(root, "mkdir -m 2775 volume");
+        final Path volume = root.resolve("volume");
+        Log.backup(data, volume.resolve("missing/backup"));
+        data = volume;
+        append();
+        try (Stream<Path> files = Files.walk(volume)) {
+            for (final Path file : files.toList()) {
+                final int mode = (int) Files.getAttribute(file, "unix:mode");
+                assertEquals(file.equals(volume) ? 0b101 : 0, mode & 0b111, file.toString());
+                assertEquals(Files.isDirectory(file), (mode & 1 << 10) != 0, file.toString());
+            }
+        }
+    }
+
+    // Another account may be following this log, and must be able to read its next segment.
+    @Test
+    void shouldAddUsualFilesToALogThatOthersCanRead() throws Exception {
+        Shell.run(root, "chmod -R o+rX data; touch usual");
+        append();
+        try (Stream<Path> files = Files.list(data.resolve("log-0"))) {
+            final Path last = files.filter(file -> file.toString().endsWith(".log"))
+                    .max(Path::compareTo)
+                    .orElseThrow();
+            assertEquals(accessOf(root.resolve("usual")), accessOf(last));
+        }
+    }
+
+    @Test
+    void shouldCreateDirectoriesWithoutPosixPermissions() throws IOException {
+        try (FileSystem zip = FileSystems.newFileSystem(root.resolve("files.zip"), Map.of("create", "true"))) {
+            final SystemFileSystem disk = new SystemFileSystem();
+            disk.createDirectories(zip.getPath("/a/b"));
+            assertTrue(disk.isDirectory(zip.getPath("/a/b")));
+        }
     }
 
     @Test

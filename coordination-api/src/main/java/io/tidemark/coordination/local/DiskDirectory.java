@@ -5,6 +5,7 @@ import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 import io.tidemark.coordination.internal.support.BackgroundFailures;
 import io.tidemark.coordination.internal.support.DurableFiles;
 import io.tidemark.coordination.internal.support.LockFile;
+import io.tidemark.coordination.internal.support.PrivateFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.AsynchronousFileChannel;
@@ -37,7 +38,7 @@ final class DiskDirectory implements StoreDirectory {
     @Override
     public boolean tryLock() throws IOException {
         if (!Files.isDirectory(directory)) {
-            Files.createDirectories(directory);
+            PrivateFiles.createDirectories(directory);
             keepAccess(directory);
             Path parent = directory.getParent();
             if (parent != null) {
@@ -47,7 +48,7 @@ final class DiskDirectory implements StoreDirectory {
         Path file = directory.resolve(LOCK_FILE);
         try {
             // Before the lock is taken, because setting the mode closes a descriptor, which would release it.
-            keepAccess(Files.createFile(file));
+            keepAccess(PrivateFiles.createFile(file));
         } catch (FileAlreadyExistsException usual) {
             // It keeps its owner.
         }
@@ -69,7 +70,8 @@ final class DiskDirectory implements StoreDirectory {
         Path file = directory.resolve(name);
         // What a killed process has left may be another user's, or a link.
         Files.deleteIfExists(file);
-        OutputStream stream = Files.newOutputStream(file, StandardOpenOption.CREATE_NEW);
+        OutputStream stream =
+                Files.newOutputStream(PrivateFiles.createFile(file), StandardOpenOption.WRITE, NOFOLLOW_LINKS);
         try {
             keepAccess(file);
             return new DiskOutput(stream, AsynchronousFileChannel.open(file, StandardOpenOption.WRITE));
@@ -98,8 +100,9 @@ final class DiskDirectory implements StoreDirectory {
             PosixFileAttributes old = Files.readAttributes(model, PosixFileAttributes.class, NOFOLLOW_LINKS);
             if (!old.owner().equals(view.getOwner())) {
                 String mode = PosixFilePermissions.toString(old.permissions());
+                String directoryMode = mode.substring(0, 6).replaceAll("r(.)-", "r$1x") + "---";
                 view.setPermissions(PosixFilePermissions.fromString(
-                        Files.isDirectory(created, NOFOLLOW_LINKS) ? mode.replaceAll("r(.)-", "r$1x") : mode));
+                        Files.isDirectory(created, NOFOLLOW_LINKS) ? directoryMode : mode));
                 view.setGroup(old.group());
                 view.setOwner(old.owner());
             }

@@ -11,6 +11,9 @@ import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,9 +23,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates files and directories with the owner, group and mode of the log that they belong to, so that its service can
- * still use them. That applies to the command line's tools, and to any process of root in another user's log. A service
- * in its own directory makes no further system call. Thread-safe.
+ * Creates files and directories without rights for other accounts. Files need that too, because a log may be given a
+ * mount point that everybody can enter. Only a log whose files others can read already gets more such files.
+ *
+ * <p>The command line's tools, and any process of root in another user's log, also pass on the owner, group and mode of
+ * the log, so that its service can still use what they create. Thread-safe.
  */
 final class NewFiles {
     /** The files of a directory whose access is copied, in the order of preference. */
@@ -34,6 +39,7 @@ final class NewFiles {
     private static final int OWNER_READ_WRITE = 0b110_000_000;
     private static final int GROUP_WRITE = 0b000_010_000;
     private static final int OTHERS = 0b111;
+    private static final int OTHERS_READ = 0b100;
     private static final int STICKY = 1 << 9;
     private static final int SET_GROUP = 1 << 10;
 
@@ -64,11 +70,14 @@ final class NewFiles {
     /** The locked directories with the sticky bit, such as the root of a tmpfs. Each log in one has its own model. */
     private final Set<Path> sticky = ConcurrentHashMap.newKeySet();
 
+    /** The locked directories whose files other accounts can read, and may follow with a read-only log. */
+    private final Set<Path> readable = ConcurrentHashMap.newKeySet();
+
     /** Opens a file for writing, with options that may create it. */
     FileChannel open(Path file, Set<StandardOpenOption> options) throws IOException {
         final Access model = modelFor(file);
         if (model == null) {
-            return FileChannel.open(file, options);
+            return FileChannel.open(file, options, fileMode(file));
         }
         final Set<OpenOption> checked = new HashSet<>(options);
         if (isRoot && model.uid != 0) {
@@ -76,7 +85,7 @@ final class NewFiles {
             checked.add(NOFOLLOW_LINKS);
         }
         final boolean isNew = Files.notExists(file, NOFOLLOW_LINKS);
-        final FileChannel channel = FileChannel.open(file, checked);
+        final FileChannel channel = FileChannel.open(file, checked, fileMode(file));
         if (isNew) {
             apply(model, file, false);
         }
@@ -85,36 +94,73 @@ final class NewFiles {
 
     /** Runs before the lock is taken, because setting the mode closes a descriptor, which would release that lock. */
     void createLock(Path file) throws IOException {
-        if (!(isTool || isRoot)
-                || !file.getFileSystem().supportedFileAttributeViews().contains("unix")) {
+        if (!isUnix(file)) {
             return;
         }
         final Path directory = file.toAbsolutePath().resolveSibling(".");
-        if (Access.of(directory).isSticky()) {
+        final Access own = Access.of(directory);
+        if (own.isSticky() && (isTool || isRoot)) {
             sticky.add(directory.normalize());
         }
-        final Access model = modelIn(directory);
+        final Access existing = own.isSticky() ? null : accessOfFiles(directory);
+        if (existing != null && (existing.mode & OTHERS_READ) != 0) {
+            readable.add(directory.normalize());
+        } else {
+            readable.remove(directory.normalize());
+        }
+        final Access model = isTool || isRoot ? modelIn(directory) : null;
         if (model == null) {
             models.remove(directory.normalize());
-            return;
+        } else {
+            models.put(directory.normalize(), model);
         }
-        models.put(directory.normalize(), model);
-        try {
-            apply(model, Files.createFile(file), false);
-        } catch (final FileAlreadyExistsException e) {
-            if (isRoot && model.uid != 0) {
-                requireNoLink(file);
-            }
+        if (Files.notExists(file, NOFOLLOW_LINKS)) {
+            createEmpty(file, model);
+        }
+        if (model != null && isRoot && model.uid != 0) {
+            requireNoLink(file);
         }
     }
 
-    /** Of several new directories, only the last gets the log's access. */
-    void createDirectories(Path directory) throws IOException {
-        final Access model = Files.exists(directory) ? null : modelFor(directory);
-        Files.createDirectories(directory);
-        if (model != null) {
-            apply(model, directory, true);
+    private void createEmpty(Path file, @Nullable Access model) throws IOException {
+        try {
+            Files.createFile(file, fileMode(file));
+        } catch (final FileAlreadyExistsException e) {
+            // Another process wants the same lock.
+            return;
         }
+        if (model != null) {
+            apply(model, file, false);
+        }
+    }
+
+    /** The mode is part of the creation. A later change would leave a gap, and could clear an inherited setgid bit. */
+    void createDirectories(Path directory) throws IOException {
+        final List<Path> missing = new ArrayList<>();
+        for (Path at = directory.toAbsolutePath(); at != null && Files.notExists(at); at = at.getParent()) {
+            missing.add(at);
+        }
+        final Access model = missing.isEmpty() ? null : modelFor(directory);
+        Files.createDirectories(directory, mode(directory, "rwxrwx---"));
+        if (model != null) {
+            missing.forEach(created -> apply(model, created, true));
+        }
+    }
+
+    private FileAttribute<?>[] fileMode(Path file) {
+        final Path path = file.toAbsolutePath().normalize();
+        return mode(file, readable.stream().anyMatch(path::startsWith) ? "rw-rw-rw-" : "rw-rw----");
+    }
+
+    /** The umask applies to the mode. Without POSIX permissions, a new entry inherits those of its directory. */
+    private static FileAttribute<?>[] mode(Path path, String mode) {
+        return isUnix(path)
+                ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))}
+                : new FileAttribute<?>[0];
+    }
+
+    private static boolean isUnix(Path path) {
+        return path.getFileSystem().supportedFileAttributeViews().contains("unix");
     }
 
     /** The log's owner could otherwise make root overwrite any file. */
@@ -131,17 +177,24 @@ final class NewFiles {
             // Anybody can put a model into /tmp.
             return null;
         }
-        for (final String name : MODELS) {
-            if (Files.isRegularFile(directory.resolve(name), NOFOLLOW_LINKS)) {
-                final Access model = Access.of(directory.resolve(name));
-                return isTool || model.uid != 0 ? model : null;
-            }
+        final Access model = accessOfFiles(directory);
+        if (model != null) {
+            return isTool || model.uid != 0 ? model : null;
         }
         // An empty directory into which root restores a log.
         // Kubernetes gives a volume to root, and lets the service write through its group.
         final boolean isForGroup = (own.mode & SET_GROUP) != 0 && (own.mode & GROUP_WRITE) != 0;
-        final int mode = (own.mode & READ) | (isForGroup ? GROUP_WRITE : 0);
+        final int mode = (own.mode & READ & ~OTHERS) | (isForGroup ? GROUP_WRITE : 0);
         return isTool && isRoot && (own.uid != 0 || isForGroup) ? new Access(own.uid, own.gid, mode) : null;
+    }
+
+    private static @Nullable Access accessOfFiles(Path directory) throws IOException {
+        for (final String name : MODELS) {
+            if (Files.isRegularFile(directory.resolve(name), NOFOLLOW_LINKS)) {
+                return Access.of(directory.resolve(name));
+            }
+        }
+        return null;
     }
 
     private @Nullable Access modelFor(Path path) throws IOException {
@@ -160,12 +213,10 @@ final class NewFiles {
         try {
             final Access found = Access.of(path);
             final int fileMode = (model.mode & (READ | WRITE)) | OWNER_READ_WRITE;
-            final int mode = isDirectory ? fileMode | ((fileMode & READ) >> 2) | (found.mode & SET_GROUP) : fileMode;
-            Files.setAttribute(path, "unix:mode", mode, NOFOLLOW_LINKS);
-            // 'chown -R USER' leaves a group that the owner cannot set. That is harmless if it has everybody's rights.
-            final boolean groupMatters = ((mode >> 3) & OTHERS) != (mode & OTHERS);
-            if (found.gid != model.gid && (isRoot || groupMatters)) {
-                Files.setAttribute(path, "unix:gid", model.gid, NOFOLLOW_LINKS);
+            final int directoryMode = ((fileMode | ((fileMode & READ) >> 2)) & ~OTHERS) | (found.mode & SET_GROUP);
+            Files.setAttribute(path, "unix:mode", isDirectory ? directoryMode : fileMode, NOFOLLOW_LINKS);
+            if (found.gid != model.gid) {
+                applyGroup(model, found, path);
             }
             if (found.uid != model.uid) {
                 Files.setAttribute(path, "unix:uid", model.uid, NOFOLLOW_LINKS);
@@ -175,6 +226,17 @@ final class NewFiles {
                 Warnings.ofStore("new files cannot get the owner, group and mode of the log's other files: cause=" + e
                         + "; if the log's service cannot use them, run 'chown -R " + model.uid + ":" + model.gid
                         + "' on the data directory as root");
+            }
+        }
+    }
+
+    private void applyGroup(Access model, Access found, Path path) throws IOException {
+        try {
+            Files.setAttribute(path, "unix:gid", model.gid, NOFOLLOW_LINKS);
+        } catch (final IOException e) {
+            // 'chown -R USER' leaves a group that the owner cannot set. A service that writes as that user needs none.
+            if (isRoot || found.uid != model.uid || (model.mode & GROUP_WRITE) != 0) {
+                throw e;
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.security.internal;
 
+import io.tidemark.coordination.internal.support.PrivateFiles;
 import io.tidemark.security.SecurityConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -132,7 +133,7 @@ public final class DevelopmentCa {
     private void write(Path file, String text) {
         try {
             // Only its owner can read a temporary file.
-            Path temporary = Files.createTempFile(Files.createDirectories(directory), "new", ".tmp");
+            Path temporary = Files.createTempFile(PrivateFiles.createDirectories(directory), "new", ".tmp");
             Files.move(Files.writeString(temporary, text), file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot write a certificate: file=" + file, e);

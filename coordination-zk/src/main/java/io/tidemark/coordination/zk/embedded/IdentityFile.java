@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.APPEND;
 import io.tidemark.coordination.CoordinationException;
 import io.tidemark.coordination.internal.support.DurableFiles;
 import io.tidemark.coordination.internal.support.LockFile;
+import io.tidemark.coordination.internal.support.PrivateFiles;
 import io.tidemark.coordination.internal.support.SystemSeam;
 import io.tidemark.coordination.zk.embedded.Identity.Copy;
 import java.io.Closeable;
@@ -46,7 +47,7 @@ final class IdentityFile implements IdentityStore, Closeable {
     }
 
     static IdentityFile lock(Path directory) throws IOException {
-        Files.createDirectories(directory);
+        PrivateFiles.createDirectories(directory);
         LockFile lock = LockFile.tryLock(directory.resolve("member.lock"));
         if (lock == null) {
             throw new CoordinationException(

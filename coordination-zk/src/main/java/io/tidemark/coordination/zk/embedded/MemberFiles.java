@@ -1,6 +1,7 @@
 package io.tidemark.coordination.zk.embedded;
 
 import io.tidemark.coordination.internal.support.DurableFiles;
+import io.tidemark.coordination.internal.support.PrivateFiles;
 import io.tidemark.coordination.internal.support.SystemSeam;
 import java.io.File;
 import java.io.FileOutputStream;
@@ -70,8 +71,14 @@ final class MemberFiles extends FileTxnSnapLog {
     }
 
     MemberFiles(Path directory) throws IOException {
-        super(directory.toFile(), directory.toFile());
+        super(withPrivateFiles(directory), directory.toFile());
         adoptWriters();
+    }
+
+    /** ZooKeeper would create the directory of its files with rights for others. */
+    private static File withPrivateFiles(Path directory) throws IOException {
+        PrivateFiles.createDirectories(directory.resolve(version + VERSION));
+        return directory.toFile();
     }
 
     /** Sets who learns of a failed write. ZooKeeper only logs most of them, and joins the next election. */

@@ -1,5 +1,6 @@
 package io.tidemark.tools.system;
 
+import io.tidemark.coordination.internal.support.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -71,7 +72,7 @@ public final class Directories {
 
     public static void create(Path directory) {
         try {
-            Files.createDirectories(directory);
+            PrivateFiles.createDirectories(directory);
         } catch (IOException e) {
             throw new CommandFailure(
                     "cannot create the directory: directory=" + directory + ", cause=" + describe(e)

@@ -1,5 +1,6 @@
 package io.tidemark.tools.system;
 
+import io.tidemark.coordination.internal.support.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -20,7 +21,7 @@ public final class SharedFiles {
      */
     public static void create(Path file, byte[] content) {
         try {
-            Files.createDirectories(file.toAbsolutePath().getParent());
+            PrivateFiles.createDirectories(file.toAbsolutePath().getParent());
             Files.write(file, content);
         } catch (IOException e) {
             throw new CommandFailure("cannot create a file: file=" + file + ", cause=" + Directories.describe(e), e);

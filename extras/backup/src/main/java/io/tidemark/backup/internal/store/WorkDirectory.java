@@ -27,8 +27,9 @@ final class WorkDirectory implements AutoCloseable {
 
     WorkDirectory(Path parent) {
         try {
+            files.createDirectories(parent);
             // Only its owner may read such a directory.
-            path = Files.createTempDirectory(Files.createDirectories(parent), PREFIX);
+            path = Files.createTempDirectory(parent, PREFIX);
             lock = files.lock(path.resolve(LOCK));
         } catch (IOException e) {
             throw new BackupException(
