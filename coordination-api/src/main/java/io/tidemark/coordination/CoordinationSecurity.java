@@ -23,11 +23,19 @@ public record CoordinationSecurity(Optional<Credentials> credentials, Optional<T
     private static final String TRUST_PASSWORD_FILE = "tls.trust.password.file";
     private static final String KEY_FILE = "tls.key.file";
     private static final String KEY_PASSWORD_FILE = "tls.key.password.file";
+    private static final String CLUSTER_KEY_FILE = "tls.cluster.key.file";
     private static final String VERIFY_HOSTNAME = "tls.verify.hostname";
 
     /** The names of the settings that {@link #from} accepts. */
     public static final List<String> SETTINGS = List.of(
-            CREDENTIALS_FILE, TLS, TRUST_FILE, TRUST_PASSWORD_FILE, KEY_FILE, KEY_PASSWORD_FILE, VERIFY_HOSTNAME);
+            CREDENTIALS_FILE,
+            TLS,
+            TRUST_FILE,
+            TRUST_PASSWORD_FILE,
+            KEY_FILE,
+            KEY_PASSWORD_FILE,
+            CLUSTER_KEY_FILE,
+            VERIFY_HOSTNAME);
 
     /** Checks that neither component is null. */
     public CoordinationSecurity {
@@ -58,6 +66,7 @@ public record CoordinationSecurity(Optional<Credentials> credentials, Optional<T
      * <li>{@code tls.trust.file}: the trusted certificates; default: the JDK's trust store.
      * <li>{@code tls.key.file}: the client's private key and certificate.
      * <li>{@code tls.trust.password.file}, {@code tls.key.password.file}: files that contain the stores' passwords.
+     * <li>{@code tls.cluster.key.file}: a PEM file with a key and its self-signed certificate, in place of both stores.
      * <li>{@code tls.verify.hostname}: true or false; default: true.
      * </ul>
      *
@@ -100,7 +109,14 @@ public record CoordinationSecurity(Optional<Credentials> credentials, Optional<T
         }
         Optional<TlsStore> trust = store(settings, TRUST_FILE, TRUST_PASSWORD_FILE);
         Optional<TlsStore> key = store(settings, KEY_FILE, KEY_PASSWORD_FILE);
-        return Optional.of(new TlsConfig(trust, key, isTrue(settings, VERIFY_HOSTNAME, true)));
+        Optional<TlsStore> shared =
+                path(settings, CLUSTER_KEY_FILE).map(file -> new TlsStore(file, TlsStore.Format.PEM, Optional.empty()));
+        if (shared.isPresent() && (trust.isPresent() || key.isPresent())) {
+            throw new IllegalArgumentException(
+                    CLUSTER_KEY_FILE + " replaces " + KEY_FILE + " and " + TRUST_FILE + "; remove it or them");
+        }
+        return Optional.of(
+                new TlsConfig(shared.or(() -> trust), shared.or(() -> key), isTrue(settings, VERIFY_HOSTNAME, true)));
     }
 
     private static Optional<TlsStore> store(Map<String, String> settings, String name, String passwordName) {

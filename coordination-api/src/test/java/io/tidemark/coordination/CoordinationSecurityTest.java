@@ -10,6 +10,7 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,6 +26,17 @@ final class CoordinationSecurityTest {
     }
 
     // The password is read at each use, so that it can be changed; neither is ever shown.
+    @Test
+    void shouldUseAClusterKeyAsBothStores() {
+        TlsStore store = new TlsStore(Path.of("key"), TlsStore.Format.PEM, Optional.empty());
+        assertEquals(
+                CoordinationSecurity.none().with(TlsConfig.ofTrust(store).withKey(store)),
+                CoordinationSecurity.from(Map.of("tls.cluster.key.file", "key")));
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> CoordinationSecurity.from(Map.of("tls.cluster.key.file", "key", "tls.trust.file", "ca.pem")));
+    }
+
     @Test
     void shouldReadCredentialsFromAFile() throws Exception {
         Path file = write("credentials", "user=alice\npassword=" + HIDDEN + "\n");

@@ -167,11 +167,8 @@ public final class Broker implements AutoCloseable {
                     "broker {} started: version={}, address={}, dataDirectory={}",
                     config.brokerId(),
                     Release.CURRENT,
-                    broker.address(),
+                    lifecycle.agents().handoff().isPortUnwanted() ? "none" : broker.address(),
                     config.dataDirectory());
-            lifecycle
-                    .security()
-                    .warnIfExposed(lifecycle.agents().lanes().get(0).address().join());
             List<String> hosts = lifecycle.metrics().image().brokers().values().stream()
                     .map(BrokerRegistration::host)
                     .toList();
@@ -191,7 +188,7 @@ public final class Broker implements AutoCloseable {
         }
     }
 
-    /** Lets a broker from {@link #startEmbeddedOnly} serve all clients. Idempotent; never blocks. */
+    /** Lets a broker from {@link #startEmbeddedOnly} serve clients like any other. Idempotent; never blocks. */
     public void admitClients() {
         lifecycle.admitClients();
     }
@@ -209,8 +206,14 @@ public final class Broker implements AutoCloseable {
         return config.brokerId();
     }
 
-    /** Returns the advertised {@code host:port}. The port defaults to the one that was bound. */
+    /**
+     * Returns the advertised {@code host:port}. The port defaults to the one that was bound.
+     *
+     * <p>A broker with {@code local:} that was given neither a port nor a Kafka port serves only its embedded clients
+     * until the first call. From then on, the other processes and accounts of this machine can connect too.
+     */
     public String address() {
+        lifecycle.agents().handoff().portUnwantedWhile(() -> false);
         return config.advertisedHost() + ":" + port;
     }
 

@@ -485,7 +485,8 @@ public final class BrokerConfig {
 
         /**
          * Sets the address to listen on. Default {@code 127.0.0.1}, or that of the broker's member of an embedded
-         * ZooKeeper, which is filled in at the start. Key: {@code host}.
+         * ZooKeeper, which is filled in at the start. Beyond loopback, the broker needs {@linkplain #security
+         * authentication}. Key: {@code host}.
          */
         public Builder host(String value) {
             return set(BrokerSetting.HOST, value);
@@ -539,7 +540,10 @@ public final class BrokerConfig {
             return set(BrokerSetting.AUTO_CREATE_TOPICS, value);
         }
 
-        /** Sets the port to listen on. 0 to 65535; the default, 0, selects a free port. Key: {@code port}. */
+        /**
+         * Sets the port to listen on. 0 to 65535; 0 selects a free port. That is also the default, but a broker with
+         * {@code local:} then serves it only {@linkplain Broker#address on request}. Key: {@code port}.
+         */
         public Builder port(int value) {
             return set(BrokerSetting.PORT, value);
         }

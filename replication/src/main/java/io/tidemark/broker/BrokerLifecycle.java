@@ -135,6 +135,11 @@ final class BrokerLifecycle {
         long deadlineNs = nanoClock.nanoTime() + config.startTimeout().toNanos();
         BrokerAgents created = new BrokerAgents(config, opened, coordination, dependencies, monitor);
         created.handoff().embeddedOnly(isEmbeddedOnly);
+        if (!isStoreShared && !asksForPort()) {
+            // After a live move, other brokers and clients find the port in the store.
+            created.handoff()
+                    .portUnwantedWhile(() -> created.coordinationStore().name().startsWith("local:"));
+        }
         agents = created;
         embedded.attach(created);
         created.memory().addInbound(limits, MemoryDefaults.bytesPerConnection(config.security()));
@@ -165,6 +170,10 @@ final class BrokerLifecycle {
         awaitStarted(conductor, deadlineNs);
         checkStart();
         return created.advertisedPort();
+    }
+
+    private boolean asksForPort() {
+        return config.isGiven(BrokerSetting.PORT) || config.advertisedPort() > 0 || config.kafkaPort() >= 0;
     }
 
     /** Shows the started broker to HTTP clients, the listeners and Kafka clients. */
@@ -389,6 +398,7 @@ final class BrokerLifecycle {
     private void openSecurity() {
         try {
             security = BrokerSecurity.open(config.security());
+            security.requireSafeOn(config.host());
         } catch (IllegalArgumentException unusable) {
             throw new BrokerStartException(String.valueOf(unusable.getMessage()), unusable);
         }
@@ -399,7 +409,6 @@ final class BrokerLifecycle {
         if (hasPeers) {
             security.warnIfNotABroker();
         }
-        security.warnIfSuperUsersHaveNoEffect();
         if (!config.security().equals(SecurityConfig.none())) {
             securityThread = SecurityReloader.start(threadName("security"), security);
         }

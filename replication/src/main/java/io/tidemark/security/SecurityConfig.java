@@ -105,9 +105,14 @@ public final class SecurityConfig {
         return SecuritySetting.ALLOW_PLAINTEXT.getOrDefault(values);
     }
 
+    /** Returns the file with the key and the certificate that all brokers and clients share. */
+    public Optional<Path> clusterKey() {
+        return SecuritySetting.CLUSTER_KEY.get(values);
+    }
+
     /** Returns the file with this side's certificate chain and private key. */
     public Optional<Path> keyStore() {
-        return SecuritySetting.KEY_STORE.get(values);
+        return SecuritySetting.KEY_STORE.get(values).or(this::clusterKey);
     }
 
     /** Returns the format of the key store. */
@@ -132,7 +137,7 @@ public final class SecurityConfig {
 
     /** Returns the file with the trusted certificates. */
     public Optional<Path> trustStore() {
-        return SecuritySetting.TRUST_STORE.get(values);
+        return SecuritySetting.TRUST_STORE.get(values).or(this::clusterKey);
     }
 
     /** Returns the format of the trust store. */
@@ -147,12 +152,15 @@ public final class SecurityConfig {
 
     /** Returns whether a broker asks its peers for a certificate. */
     public ClientAuth clientAuth() {
-        return SecuritySetting.CLIENT_AUTH.getOrDefault(values);
+        return SecuritySetting.CLIENT_AUTH
+                .get(values)
+                .orElse(clusterKey().isPresent() ? ClientAuth.REQUIRED : ClientAuth.NONE);
     }
 
     /** Returns whether a broker's certificate must name the host that was connected to. */
     public boolean verifyHostname() {
-        return SecuritySetting.VERIFY_HOSTNAME.getOrDefault(values);
+        // Only a holder of the cluster key is trusted, so a name would prove nothing more.
+        return SecuritySetting.VERIFY_HOSTNAME.get(values).orElse(clusterKey().isEmpty());
     }
 
     /** Returns the enabled TLS versions. */
@@ -194,6 +202,11 @@ public final class SecurityConfig {
         return SecuritySetting.ALLOW_ANONYMOUS
                 .get(values)
                 .orElse(credentialsFile().isEmpty());
+    }
+
+    /** Returns whether {@link #allowAnonymous} was set to true, and so also holds for a host that others can reach. */
+    public boolean allowAnonymousBeyondLoopback() {
+        return SecuritySetting.ALLOW_ANONYMOUS.get(values).orElse(false);
     }
 
     /** Returns how often the configured files are checked for changes. */
@@ -260,6 +273,12 @@ public final class SecurityConfig {
             problems.add("set only one of authorizer.rules.file, authorizer.class.name and an authorizer instance");
         }
         checkLogin(problems);
+        if (clusterKey().isPresent()
+                && Stream.of(SecuritySetting.KEY_STORE, SecuritySetting.TRUST_STORE)
+                        .anyMatch(store -> store.get(values).isPresent())) {
+            problems.add("ssl.cluster.key.file replaces ssl.keystore.location and ssl.truststore.location; remove it"
+                    + " or them");
+        }
         requires(SecuritySetting.KEY_STORE_PASSWORD, SecuritySetting.KEY_STORE, problems);
         requires(SecuritySetting.KEY_FILE, SecuritySetting.KEY_STORE, problems);
         requires(SecuritySetting.KEY_PASSWORD, SecuritySetting.KEY_STORE, problems);
@@ -323,6 +342,15 @@ public final class SecurityConfig {
         }
 
         /**
+         * Sets a PEM file with a private key and its self-signed certificate, which all brokers and clients share.
+         * Connections then use TLS, and both sides must have this key. Everyone who has it has all rights. It replaces
+         * the key store and the trust store. Key: {@code ssl.cluster.key.file}.
+         */
+        public Builder clusterKey(Path value) {
+            return set(SecuritySetting.CLUSTER_KEY, value);
+        }
+
+        /**
          * Sets the file with this side's certificate chain and private key. A broker that has one accepts TLS. Key:
          * {@code ssl.keystore.location}.
          */
@@ -374,16 +402,16 @@ public final class SecurityConfig {
         }
 
         /**
-         * Sets whether a broker asks its peers for a certificate. Default {@link ClientAuth#NONE}. Key: {@code
-         * ssl.client.auth}.
+         * Sets whether a broker asks its peers for a certificate. Default: {@link ClientAuth#REQUIRED} with a
+         * cluster key, else {@link ClientAuth#NONE}. Key: {@code ssl.client.auth}.
          */
         public Builder clientAuth(ClientAuth value) {
             return set(SecuritySetting.CLIENT_AUTH, value);
         }
 
         /**
-         * Sets whether a broker's certificate must name the host that was connected to. Default true. Key: {@code
-         * ssl.endpoint.identification.algorithm} ({@code https} or empty).
+         * Sets whether a broker's certificate must name the host that was connected to. Default: true, except with a
+         * cluster key. Key: {@code ssl.endpoint.identification.algorithm} ({@code https} or empty).
          */
         public Builder verifyHostname(boolean value) {
             return set(SecuritySetting.VERIFY_HOSTNAME, value);
@@ -426,7 +454,7 @@ public final class SecurityConfig {
 
         /**
          * Sets whether a broker accepts peers that have neither a login nor a client certificate. Default: only if it
-         * has no credentials file. Key: {@code security.allow.anonymous}.
+         * listens on loopback and has no credentials file. Key: {@code security.allow.anonymous}.
          */
         public Builder allowAnonymous(boolean value) {
             return set(SecuritySetting.ALLOW_ANONYMOUS, value);

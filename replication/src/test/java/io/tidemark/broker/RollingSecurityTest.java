@@ -87,6 +87,32 @@ class RollingSecurityTest {
         assertFalse(cluster.broker(1).client().admin().brokerCounters(2).isEmpty());
     }
 
+    @Test
+    @Tag("long")
+    void shouldAddAClusterKeyWithoutLosingARecord() throws Exception {
+        // The certificate has its issuer's name, as a self-signed one does.
+        Path key = ca.issue("Tidemark development CA");
+        cluster.startAll(BROKERS);
+        try (Client plain = connect(SecurityConfig.builder())) {
+            plain.admin().createTopic("t", PARTITIONS, BROKERS, 2);
+            cluster.awaitSettled("t");
+            settings.setProperty("ssl.cluster.key.file", key.toString());
+            settings.setProperty("security.allow.plaintext", "true");
+            settings.setProperty("security.allow.anonymous", "true");
+            settings.setProperty("security.inter.broker.protocol", "PLAINTEXT");
+            rollUnderLoad(plain);
+            settings.remove("security.inter.broker.protocol");
+            rollUnderLoad(plain);
+        }
+        try (Client app = connect(SecurityConfig.builder().clusterKey(key))) {
+            settings.remove("security.allow.plaintext");
+            settings.remove("security.allow.anonymous");
+            rollUnderLoad(app);
+            assertEveryRecordOnce(app.consumer());
+        }
+        assertThrows(AuthenticationException.class, () -> connect(SecurityConfig.builder()));
+    }
+
     private void acceptBoth() throws IOException {
         Path users = directory.resolve("users");
         ScramCredentialsFile.at(users).put("broker", PASSWORD.toCharArray());

@@ -63,23 +63,26 @@ public final class TidemarkAutoConfiguration {
         properties.checkBackup(beans.containsBean(Backups.RUNNER));
         List<String> unused = unusedSecurity(properties, beans);
         if (!unused.isEmpty()) {
-            LOG.warn(
-                    "the starter does not apply these security settings, because the broker is disabled or a bean"
-                            + " of the application replaces its configuration: keys={}",
-                    unused);
+            throw new InvalidPropertiesException("these security settings have no effect, because the broker is"
+                    + " disabled or a bean of the application replaces the configuration: keys=" + unused
+                    + "; remove them or leave them empty, and secure that bean, or the client with tidemark.client.*");
         }
         return properties;
     }
 
     /** Returns the security properties from which no bean of the starter is configured. */
-    static List<String> unusedSecurity(TidemarkProperties properties, ListableBeanFactory beans) {
+    private static List<String> unusedSecurity(TidemarkProperties properties, ListableBeanFactory beans) {
+        List<String> ofClient = properties.securityProperties(Target.CLIENT);
+        String[] configs = BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, ClientConfig.class, true, false);
+        boolean hasClient = beans.containsBeanDefinition("tidemarkClient") && configs.length == 0;
+        // A profile may turn the broker off. Its settings mislead only if they could be meant for the client.
+        boolean isTurnedOff = !properties.allowsBroker() && !(hasClient && ofClient.isEmpty());
         List<String> unused = new ArrayList<>();
-        if (!beans.containsBeanDefinition("tidemarkBrokerConfig")) {
+        if (!beans.containsBeanDefinition("tidemarkBrokerConfig") && !isTurnedOff) {
             unused.addAll(properties.securityProperties(Target.BROKER));
         }
-        String[] configs = BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, ClientConfig.class, true, false);
-        if (!beans.containsBeanDefinition("tidemarkClient") || configs.length > 0) {
-            unused.addAll(properties.securityProperties(Target.CLIENT));
+        if (!hasClient) {
+            unused.addAll(ofClient);
         }
         return unused;
     }

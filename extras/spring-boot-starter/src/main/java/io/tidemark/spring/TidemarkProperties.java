@@ -65,9 +65,13 @@ final class TidemarkProperties {
         return this;
     }
 
-    /** Returns the names of the security properties that are set for a target. */
+    /** Returns the names of the properties that ask for the protection of a target. */
     List<String> securityProperties(Target target) {
-        return values.keySet().stream()
+        return values.entrySet().stream()
+                .filter(entry -> !entry.getValue().isBlank())
+                .filter(entry -> !(entry.getKey().name().startsWith("security.allow.")
+                        && entry.getValue().strip().equalsIgnoreCase("true")))
+                .map(Map.Entry::getKey)
                 .filter(key -> key.target() == target && key.isSecurity())
                 .map(ConfigKey::property)
                 .sorted()

@@ -11,7 +11,7 @@
  * <p>An unknown key or an unresolved placeholder makes the start fail. Other software sets environment variables and
  * system properties too, so an unknown one makes the start fail only if it differs from a key by at most two letters.
  * Otherwise the starter logs a warning. It also only warns of the {@code tcp://} variables that Kubernetes sets for a
- * service named {@code tidemark}, and of security properties that it ignores because the application defines the bean.
+ * service named {@code tidemark}.
  *
  * <p><b>Bean names.</b> The beans {@code tidemarkTemplate}, {@code tidemarkListeners}, {@code tidemarkTopics},
  * {@code tidemarkTraces}, {@code tidemarkAvailability} and {@code tidemarkDataSourceClient} have these names only if no

@@ -1,6 +1,7 @@
 package io.tidemark.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.BrokerConfig;
@@ -24,8 +25,8 @@ import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.env.ConfigTreePropertySource;
 import org.springframework.boot.env.SystemEnvironmentPropertySourceEnvironmentPostProcessor;
+import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.context.ApplicationContext;
 import org.springframework.context.support.PropertySourcesPlaceholderConfigurer;
 import org.springframework.core.env.AbstractEnvironment;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -127,23 +128,20 @@ final class SourceReaderTest {
     @Test
     void shouldReadThePropertiesOfAPlaceholderConfigurer() {
         Properties local = new Properties();
-        local.putAll(Map.of("tidemark.super-users", "${admin}", "admin", "a", "tidemark.not-for-the-starter", "x"));
+        local.putAll(Map.of("tidemark.broker-users", "${admin}", "admin", "a", "tidemark.not-for-the-starter", "x"));
         var configurer = new PropertySourcesPlaceholderConfigurer();
         configurer.setProperties(local);
 
         runner().withPropertyValues("tidemark.broker-id=1", "tidemark.data-directory=" + directory)
                 .withPropertyValues("tidemark.coordination=local:")
                 .withBean(PropertySourcesPlaceholderConfigurer.class, () -> configurer)
-                .run(context -> {
-                    assertEquals(
-                            List.of("a"),
-                            context.getBean(BrokerConfig.class).security().superUsers());
-                    assertEquals(List.of(), unusedSecurity(context));
-                });
+                .run(context -> assertEquals(
+                        List.of("a"),
+                        context.getBean(BrokerConfig.class).security().brokerUsers()));
     }
 
     @Test
-    void shouldFindTheSecuritySettingsThatABeanReplaces() {
+    void shouldRejectTheSecuritySettingsThatABeanReplaces() {
         runner().withPropertyValues("tidemark.ssl.client-auth=required", "tidemark.client.sasl-username=a")
                 .withBean(
                         BrokerConfig.class,
@@ -153,12 +151,22 @@ final class SourceReaderTest {
                                 .coordination("local:")
                                 .build())
                 .withBean(ClientConfig.class, () -> ClientConfig.builder().build())
-                .run(context -> assertEquals(
-                        List.of("tidemark.ssl-client-auth", "tidemark.client.sasl-username"), unusedSecurity(context)));
+                .run(context -> assertUnused(context, "[tidemark.ssl-client-auth, tidemark.client.sasl-username]"));
     }
 
-    private static List<String> unusedSecurity(ApplicationContext context) {
-        return TidemarkAutoConfiguration.unusedSecurity(context.getBean(TidemarkProperties.class), context);
+    @Test
+    void shouldRejectTheSecuritySettingsOfADisabledBrokerOnlyBesideAnUnprotectedClient() {
+        ApplicationContextRunner disabled =
+                runner().withPropertyValues("tidemark.broker-enabled=false", "tidemark.ssl-cluster-key-file=key.pem");
+        disabled.run(context -> assertNull(context.getStartupFailure()));
+        disabled.withPropertyValues(
+                        "tidemark.client.bootstrap-servers=no-port", "tidemark.security-allow-anonymous=true")
+                .run(context -> assertUnused(context, "[tidemark.ssl-cluster-key-file]"));
+    }
+
+    private static void assertUnused(AssertableApplicationContext context, String keys) {
+        String message = String.valueOf(context.getStartupFailure());
+        assertTrue(message.contains("have no effect") && message.contains("keys=" + keys), message);
     }
 
     private static ApplicationContextRunner runner() {

@@ -50,11 +50,11 @@ final class TidemarkPropertiesTest {
 
     @Test
     void shouldJoinListsAndReplaceThemWhole() throws IOException {
-        String yaml = REQUIRED + "  super-users: [a, b]\n  client.bootstrap-servers: ['a:1', 'b:2', 'c:3']";
+        String yaml = REQUIRED + "  broker-users: [a, b]\n  client.bootstrap-servers: ['a:1', 'b:2', 'c:3']";
 
         assertEquals(
                 List.of("a", "b"),
-                read(yaml, Map.of()).brokerConfig().security().superUsers());
+                read(yaml, Map.of()).brokerConfig().security().brokerUsers());
         assertEquals(Optional.of("a:1,b:2,c:3"), read(yaml, Map.of()).bootstrapServers());
         assertEquals(
                 Optional.of("d:4"),

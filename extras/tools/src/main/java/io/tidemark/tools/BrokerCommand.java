@@ -191,7 +191,7 @@ class BrokerCommand extends Subcommand implements Callable<Integer> {
         // For a KRaft file, BrokerConfig explains what is missing.
         requireSet(given, "--coordination", "coordination", "zookeeper.connect", "process.roles");
         BrokerConfig checked = BrokerConfig.from(file, overrides);
-        new UnusedSecurity(err()).checkBroker(values, checked.security(), environment());
+        UnusedSecurity.checkBroker(values, environment());
         return checked;
     }
 

@@ -227,17 +227,12 @@ class SecurityOptionsTest {
     }
 
     @Test
-    void shouldWarnAboutKeysInTheEnvironmentAndOfABroker() throws IOException {
+    void shouldWarnAboutKeysInTheEnvironmentAndStartNoBroker() {
         Map<String, String> environment = Map.of("TIDEMARK_SECURITY_PROTOCOL", "SSL");
         assertEquals(environment.keySet(), unused(run(environment, words("topic list --brokers no-port"))));
-        // The data directory is a file, so that the broker does not start.
-        String broker =
-                "broker --id 1 --data DIR/credentials.pem --coordination local: --set security.protocol=PLAINTEXT"
-                        + " --set ssl.enabled.protocols=TLSv1.3 --set sasl.credentials.file=DIR/users"
-                        + " --set sasl.username=u --set sasl.password.file=DIR/password";
-        assertEquals(
-                Set.of("TIDEMARK_SECURITY_PROTOCOL", "ssl.enabled.protocols", "sasl.username", "sasl.password.file"),
-                unused(run(environment, words(broker))));
+        // The data directory is a file, so that the broker does not start in any case.
+        String err = run(environment, words("broker --id 1 --data DIR/credentials.pem --coordination local:"));
+        assertTrue(err.startsWith("tidemark broker: TIDEMARK_SECURITY_PROTOCOL has no effect"), err);
     }
 
     private String valueOf(String key) {

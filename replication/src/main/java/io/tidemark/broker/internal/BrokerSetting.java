@@ -122,6 +122,10 @@ public record BrokerSetting<T>(
                 .define("coordination.tls.key.password.file", "")
                 .describedAs("File with the password of the client key (`--tls-key-password-file`)"));
         addKey(COORDINATION_KEYS
+                .define("coordination.tls.cluster.key.file", "")
+                .describedAs("A PEM file with a key and its self-signed certificate, as both the key and the trust"
+                        + " store. It secures an embedded ZooKeeper"));
+        addKey(COORDINATION_KEYS
                 .define("coordination.tls.verify.hostname", true)
                 .describedAs("False skips host name verification; not on ZooKeeper (`--tls-any-host`)"));
     }
@@ -138,7 +142,8 @@ public record BrokerSetting<T>(
             "host",
             PROCESS.define("host", "127.0.0.1")
                     .describedAs("Address to listen on. With `zk+embedded://`, the default is the host of this broker's"
-                            + " member"));
+                            + " member. Beyond loopback, the broker needs authentication or"
+                            + " `security.allow.anonymous=true`"));
     public static final BrokerSetting<String> ADVERTISED_HOST = text(
             "advertisedHost",
             PROCESS.define("advertised.host", "")
@@ -155,7 +160,9 @@ public record BrokerSetting<T>(
             "port",
             PROCESS.define("port", 0)
                     .between(0, 65535)
-                    .describedAs("TCP port. With 0, the broker chooses a free port, which `Broker.address()` returns"));
+                    .describedAs("TCP port. With 0, the broker chooses a free port, which `Broker.address()` returns."
+                            + " An embedded broker with `local:` serves no port until you set this key or"
+                            + " `kafka.port`, or call that method"));
     public static final BrokerSetting<Integer> KAFKA_PORT = integer(
             "kafkaPort",
             PROCESS.define("kafka.port", -1)

@@ -4,6 +4,7 @@ import io.tidemark.transport.Connection;
 import io.tidemark.transport.Transport;
 import io.tidemark.wire.PartitionLanes;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class ConnectionHandoff {
     private final AtomicReferenceArray<@Nullable Endpoint> endpoints;
     private volatile boolean isEmbeddedOnly;
+    private volatile BooleanSupplier isPortUnwanted = () -> false;
 
     /** A running lane. The acceptor is called on that lane's thread. */
     public record Endpoint(Transport transport, Function<Connection, InboundConnection> acceptor) {}
@@ -37,6 +39,16 @@ public final class ConnectionHandoff {
 
     public void embeddedOnly(boolean value) {
         isEmbeddedOnly = value;
+    }
+
+    /** Returns whether the lanes reject every peer that connects through the network, also a broker. */
+    public boolean isPortUnwanted() {
+        return isPortUnwanted.getAsBoolean();
+    }
+
+    /** The condition must be thread-safe, and must not block. */
+    public void portUnwantedWhile(BooleanSupplier condition) {
+        isPortUnwanted = condition;
     }
 
     public void open(int lane, Endpoint endpoint) {

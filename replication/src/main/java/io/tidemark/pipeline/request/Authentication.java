@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Authentication {
     private static final String TLS_REQUIRED =
-            "the broker requires TLS; set security.protocol=SSL or SASL_SSL, and ssl.truststore.location"
-                    + " (a command reads them from --command-config FILE)";
+            "the broker requires TLS; set security.protocol=SSL or SASL_SSL, and ssl.truststore.location, or only"
+                    + " ssl.cluster.key.file (a command reads them from --command-config FILE)";
 
     private final BrokerSecurity security;
     private final MessageReader reader = new MessageReader();
@@ -105,6 +105,6 @@ final class Authentication {
         connection.report(ConnectionProblem.NOT_AUTHENTICATED, "");
         return security.config().credentialsFile().isPresent()
                 ? "the broker requires a login; set sasl.username and sasl.password.file"
-                : "the broker requires a client certificate; set ssl.keystore.location";
+                : "the broker requires a client certificate; set ssl.cluster.key.file or ssl.keystore.location";
     }
 }

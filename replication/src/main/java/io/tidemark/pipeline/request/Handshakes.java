@@ -99,6 +99,13 @@ public final class Handshakes {
             throw new WireFormatException(
                     "invalid follower: message=Hello, brokerId=" + broker + ", incarnation=" + incarnation);
         }
+        if (!source.connection().isInProcess() && context.handoff().isPortUnwanted()) {
+            replyToHello(
+                    source,
+                    ErrorCode.BROKER_CLOSING,
+                    "the broker serves only its embedded clients; set its port (in Spring, tidemark.port)");
+            return;
+        }
         if (!checkIdentity(source, role)) {
             return;
         }

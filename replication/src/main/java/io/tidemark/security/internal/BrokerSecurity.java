@@ -4,6 +4,7 @@ import io.tidemark.security.ClientAuth;
 import io.tidemark.security.Principal;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.text.LogText;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,8 +59,7 @@ public final class BrokerSecurity {
         List<String> problems = new ArrayList<>();
         boolean usesTls = config.protocol().usesTls();
         boolean asksForCertificates = config.clientAuth() != ClientAuth.NONE;
-        if (config.keyStore().isEmpty()
-                && (usesTls || asksForCertificates || config.trustStore().isPresent())) {
+        if (config.keyStore().isEmpty() && (usesTls || asksForCertificates || hasTlsSettings(config))) {
             problems.add("a broker needs ssl.keystore.location to use TLS; for plaintext, remove every ssl.* key");
         }
         if (config.keyStore().isPresent() && !usesTls && !config.allowPlaintext()) {
@@ -72,6 +72,35 @@ public final class BrokerSecurity {
         }
         if (config.username().isPresent() && config.credentialsFile().isEmpty()) {
             problems.add("a broker needs sasl.credentials.file to use logins");
+        }
+        problems.addAll(settingsWithoutEffect(config));
+        return problems;
+    }
+
+    private static boolean hasTlsSettings(SecurityConfig config) {
+        return config.trustStore().isPresent()
+                || config.keyStoreType().isPresent()
+                || !config.verifyHostname()
+                || !config.cipherSuites().isEmpty()
+                || !config.tlsVersions().equals(SecuritySetting.TLS_VERSIONS.defaultValue());
+    }
+
+    private static List<String> settingsWithoutEffect(SecurityConfig config) {
+        List<String> problems = new ArrayList<>();
+        if (!config.superUsers().isEmpty()
+                && config.authorizer().isEmpty()
+                && config.authorizerClassName().isEmpty()
+                && config.rulesFile().isEmpty()) {
+            problems.add("super.users has no effect, because every client has all rights without an authorizer;"
+                    + " set authorizer.rules.file, or remove it");
+        }
+        if (config.trustStoreType().isPresent() && config.trustStore().isEmpty()) {
+            problems.add("ssl.truststore.type has no effect; set ssl.truststore.location, or remove it");
+        }
+        // While a running cluster is being secured, a broker may have its login before it uses it.
+        if (config.username().isPresent() && !config.protocol().usesSasl() && !config.allowAnonymous()) {
+            problems.add("the broker's login has no effect: security.inter.broker.protocol=" + config.protocol()
+                    + "; remove that key, or sasl.username and its password");
         }
         return problems;
     }
@@ -116,24 +145,32 @@ public final class BrokerSecurity {
         return config.allowAnonymous() && (config.clientAuth() != ClientAuth.REQUIRED || config.allowPlaintext());
     }
 
-    /** Logs a warning if other hosts can use a bound address without authenticating. */
-    public void warnIfExposed(InetSocketAddress bound) {
-        if (admitsAnonymous() && !bound.getAddress().isLoopbackAddress()) {
-            LOG.warn(
-                    "the broker listens beyond loopback and does not require authentication: host={}, port={};"
-                            + " require it with sasl.credentials.file or ssl.client.auth"
-                            + " (see docs/operations/security.md)",
-                    bound.getHostString(),
-                    bound.getPort());
+    /**
+     * Checks the address that the broker is about to listen on. A name that does not resolve counts as reachable by
+     * other machines, because it may resolve by then.
+     *
+     * @throws IllegalArgumentException if other machines could connect anonymously, and the user has not allowed that
+     */
+    public void requireSafeOn(String host) {
+        if (!admitsAnonymous() || config.allowAnonymousBeyondLoopback()) {
+            return;
+        }
+        InetAddress address = new InetSocketAddress(host, 0).getAddress();
+        if (address == null || !address.isLoopbackAddress()) {
+            throw new IllegalArgumentException("a broker needs authentication to listen beyond loopback: host="
+                    + LogText.escape(host) + (address == null ? " (unknown)" : "") + "; " + authenticationAdvice()
+                    + " (see docs/operations/security.md), or set security.allow.anonymous=true if everyone who can"
+                    + " connect may read and delete all records");
         }
     }
 
-    /** Logs a warning if super users are listed although every client has all rights. */
-    public void warnIfSuperUsersHaveNoEffect() {
-        if (!config.superUsers().isEmpty() && !access.hasAuthorizer()) {
-            LOG.warn("super.users has no effect, because every client has all rights without an authorizer;"
-                    + " set authorizer.rules.file to deny other clients");
+    private String authenticationAdvice() {
+        if (config.clientAuth() == ClientAuth.REQUIRED) {
+            return "remove security.allow.plaintext, which admits peers without a certificate";
         }
+        return config.keyStore().isPresent()
+                ? "TLS alone admits every client, so set ssl.client.auth=required or sasl.credentials.file"
+                : "set ssl.cluster.key.file, sasl.credentials.file, or a key store with ssl.client.auth=required";
     }
 
     /** Logs a warning if brokers with the same settings would not let this one replicate. */

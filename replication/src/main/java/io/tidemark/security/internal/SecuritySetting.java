@@ -50,6 +50,11 @@ public record SecuritySetting<T>(String key, @Nullable T fixedDefault) {
     public static final SecuritySetting<Boolean> ALLOW_PLAINTEXT = of(
             SECURITY.define("security.allow.plaintext", "false").describedAs("Broker: also accept plaintext"),
             SecuritySetting::bool);
+    public static final SecuritySetting<Path> CLUSTER_KEY = of(
+            SECURITY.define("ssl.cluster.key.file", "")
+                    .describedAs("A PEM file with a key and its self-signed certificate, which all brokers and clients"
+                            + " share. It is the key store and the trust store, and only its holders can connect"),
+            SecuritySetting::path);
     public static final SecuritySetting<Path> KEY_STORE = of(
             SECURITY.define("ssl.keystore.location", "").describedAs("The certificate chain and private key"),
             SecuritySetting::path);
@@ -84,11 +89,12 @@ public record SecuritySetting<T>(String key, @Nullable T fixedDefault) {
                             + " variable. The option `--set` rejects a literal password"));
     public static final SecuritySetting<ClientAuth> CLIENT_AUTH = of(
             SECURITY.define("ssl.client.auth", "none")
+                    .defaultInWords("`required` with a cluster key, else `none`")
                     .describedAs("Broker: whether peers must present a certificate: `required`, `requested` or `none`"),
             choice(ClientAuth.class));
     public static final SecuritySetting<Boolean> VERIFY_HOSTNAME = of(
             SECURITY.define("ssl.endpoint.identification.algorithm", "https")
-                    .describedAs("An empty value disables host name verification"),
+                    .describedAs("An empty value disables host name verification, as a cluster key does by default"),
             SecuritySetting::isHttps);
     public static final SecuritySetting<List<String>> TLS_VERSIONS = of(
             SECURITY.define("ssl.enabled.protocols", "TLSv1.3,TLSv1.2")
@@ -125,7 +131,7 @@ public record SecuritySetting<T>(String key, @Nullable T fixedDefault) {
             SecuritySetting::path);
     public static final SecuritySetting<Boolean> ALLOW_ANONYMOUS = of(
             SECURITY.define("security.allow.anonymous", "")
-                    .defaultInWords("`false` with a credentials file, else `true`")
+                    .defaultInWords("`true` on loopback without a credentials file, else `false`")
                     .describedAs("Broker: accept peers with neither a login nor a certificate"),
             SecuritySetting::bool);
     public static final SecuritySetting<Authorizer> AUTHORIZER = new SecuritySetting<>("authorizer", null);
@@ -139,7 +145,8 @@ public record SecuritySetting<T>(String key, @Nullable T fixedDefault) {
             SecuritySetting::path);
     public static final SecuritySetting<List<String>> SUPER_USERS = of(
             SECURITY.define("super.users", "")
-                    .describedAs("Principals with all the rights of clients, separated by semicolons"),
+                    .describedAs("Principals with all the rights of clients, separated by semicolons. Needs an"
+                            + " authorizer"),
             SecuritySetting::principals);
     public static final SecuritySetting<List<String>> BROKER_USERS = of(
             SECURITY.define("broker.users", "")

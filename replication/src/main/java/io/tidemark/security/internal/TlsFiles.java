@@ -39,8 +39,7 @@ final class TlsFiles {
     static final String WRONG_KEY = "the private key does not belong to the first certificate";
 
     private static final int FILE_BYTES_MAX = 16 * 1024 * 1024;
-    private static final String KEY_STORE = "ssl.keystore.location";
-    private static final String TRUST_STORE = "ssl.truststore.location";
+    private static final String CLUSTER_KEY = "ssl.cluster.key.file";
     private static final String PEM_START = "-----BEGIN";
     private static final Pattern ENCRYPTED_KEY = Pattern.compile("BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED");
     private static final String GENERAL_ADVICE = "check its contents, format and password";
@@ -48,6 +47,8 @@ final class TlsFiles {
     private static final List<String> KEY_TYPES = List.of("RSA", "RSASSA-PSS", "EC", "EdDSA");
 
     private final SecurityConfig config;
+    private final String keyStoreKey;
+    private final String trustStoreKey;
 
     private final byte[] keyStore;
     private final byte[] keyFile;
@@ -55,9 +56,11 @@ final class TlsFiles {
 
     TlsFiles(SecurityConfig config) {
         this.config = config;
-        this.keyStore = read(KEY_STORE, config.keyStore());
+        this.keyStoreKey = config.clusterKey().isPresent() ? CLUSTER_KEY : "ssl.keystore.location";
+        this.trustStoreKey = config.clusterKey().isPresent() ? CLUSTER_KEY : "ssl.truststore.location";
+        this.keyStore = read(keyStoreKey, config.keyStore());
         this.keyFile = read("ssl.key.location", config.keyFile());
-        this.trustStore = read(TRUST_STORE, config.trustStore());
+        this.trustStore = read(trustStoreKey, config.trustStore());
     }
 
     boolean hasSameContents(TlsFiles other) {
@@ -67,6 +70,20 @@ final class TlsFiles {
     }
 
     X509ExtendedTrustManager trustManager() {
+        X509ExtendedTrustManager trust = parseTrustStore();
+        // The certificate of an issuer would admit everyone else to whom it has given one.
+        if (config.clusterKey().isPresent() && !isOneSelfIssued(trust.getAcceptedIssuers())) {
+            throw new IllegalArgumentException(CLUSTER_KEY + " must hold one key and one self-signed certificate: file="
+                    + config.clusterKey().get() + "; create it as docs/operations/security.md shows");
+        }
+        return trust;
+    }
+
+    private static boolean isOneSelfIssued(X509Certificate[] trusted) {
+        return trusted.length == 1 && trusted[0].getIssuerX500Principal().equals(trusted[0].getSubjectX500Principal());
+    }
+
+    private X509ExtendedTrustManager parseTrustStore() {
         byte[] contents = PemConversion.fromDerCertificate(trustStore);
         String text = TypedText.decode(contents);
         try {
@@ -85,7 +102,7 @@ final class TlsFiles {
                     ? "a PKCS #12 file also needs ssl.truststore.password"
                     : GENERAL_ADVICE;
             throw unusable(
-                    TRUST_STORE,
+                    trustStoreKey,
                     config.trustStore(),
                     e,
                     text.contains(PEM_START) ? GENERAL_ADVICE : advice + ENCODING_ADVICE);
@@ -108,7 +125,7 @@ final class TlsFiles {
             factory.init(store, keyPassword);
             return factory.getKeyManagers();
         } catch (IOException | GeneralSecurityException | IllegalArgumentException | CoordinationException e) {
-            throw unusable(KEY_STORE, config.keyStore(), e, keyAdvice(keys, e));
+            throw unusable(keyStoreKey, config.keyStore(), e, keyAdvice(keys, e));
         }
     }
 

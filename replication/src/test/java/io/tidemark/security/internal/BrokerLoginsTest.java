@@ -1,6 +1,7 @@
 package io.tidemark.security.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.internal.CapturedLog;
 import io.tidemark.coordination.Secret;
@@ -8,8 +9,6 @@ import io.tidemark.security.ClientAuth;
 import io.tidemark.security.ScramCredentialsFile;
 import io.tidemark.security.SecurityConfig;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -64,29 +63,18 @@ class BrokerLoginsTest {
     }
 
     @Test
-    void shouldWarnOfSuperUsersWithoutAnAuthorizer() throws IOException {
-        SecurityConfig.Builder config = SecurityConfig.builder().superUsers(List.of("admin"));
-        try (CapturedLog log = new CapturedLog(BrokerSecurity.class)) {
-            BrokerSecurity.none().warnIfSuperUsersHaveNoEffect();
-            BrokerSecurity.open(config.build()).warnIfSuperUsersHaveNoEffect();
-            BrokerSecurity.open(config.rulesFile(Files.createFile(file.resolveSibling("rules")))
-                            .build())
-                    .warnIfSuperUsersHaveNoEffect();
-            assertEquals(1, log.remaining().size());
+    void shouldAdmitAnonymousPeersBeyondLoopbackOnlyOnRequest() {
+        for (String host : List.of("127.0.0.1", "127.0.0.7", "::1", "localhost")) {
+            BrokerSecurity.none().requireSafeOn(host);
         }
-    }
-
-    @Test
-    void shouldWarnOnlyIfAnonymousPeersCanConnectFromOtherHosts() {
-        InetSocketAddress wildcard = new InetSocketAddress(9092);
-        SecurityConfig.Builder config = SecurityConfig.builder().credentialsFile(file);
-        try (CapturedLog log = new CapturedLog(BrokerSecurity.class)) {
-            BrokerSecurity.none().warnIfExposed(new InetSocketAddress(InetAddress.getLoopbackAddress(), 9092));
-            BrokerSecurity.open(config.build()).warnIfExposed(wildcard);
-            assertEquals(List.of(), log.remaining());
-            BrokerSecurity.none().warnIfExposed(wildcard);
-            BrokerSecurity.open(config.allowAnonymous(true).build()).warnIfExposed(wildcard);
-            assertEquals(2, log.remaining().size());
+        // The last one is malformed, and so stands for an unknown name without a lookup.
+        for (String host : List.of("0.0.0.0", "::", "192.0.2.1", "[h1")) {
+            assertThrows(
+                    IllegalArgumentException.class, () -> BrokerSecurity.none().requireSafeOn(host));
+            BrokerSecurity.open(SecurityConfig.builder().credentialsFile(file).build())
+                    .requireSafeOn(host);
+            BrokerSecurity.open(SecurityConfig.builder().allowAnonymous(true).build())
+                    .requireSafeOn(host);
         }
     }
 }

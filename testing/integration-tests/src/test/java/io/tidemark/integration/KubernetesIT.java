@@ -63,12 +63,13 @@ final class KubernetesIT {
     @Test
     void shouldStartAndRestartTheStatefulSet() throws Exception {
         OptionalProgram.require("curl", "install curl");
+        OptionalProgram.require("openssl", "install openssl");
         Map<String, Integer> ports =
                 Map.of("9092", FreePorts.next(), "8080", FreePorts.next(), "2181", FreePorts.range(3));
         page = Pattern.compile(String.join("|", ports.keySet()))
                 .matcher(Files.readString(Path.of("../../docs/operations/kubernetes.md")))
                 .replaceAll(port -> String.valueOf(ports.get(port.group())))
-                .replaceAll("/(opt|tmp|var/lib)/tidemark", Matcher.quoteReplacement(root.toString()) + "$0");
+                .replaceAll("/(opt|tmp|etc|var/lib)/tidemark", Matcher.quoteReplacement(root.toString()) + "$0");
         assertEquals("Parallel", one("podManagementPolicy: (\\w+)\n"));
         assertEquals("true", one("publishNotReadyAddresses: (\\w+)\n"));
         StringBuilder output = new StringBuilder();
@@ -88,6 +89,16 @@ final class KubernetesIT {
         }
         if (line.equals("docker build -t " + one("image: (\\S+)") + " .")) {
             buildImage();
+            return "";
+        }
+        if (line.startsWith("openssl ") || line.startsWith("printf ")) {
+            return run(List.of("bash", "-c", "cd \"$0\" && " + line, root.toString()));
+        }
+        if (line.startsWith("kubectl create secret generic " + one("secretName: (\\w+)") + " ")) {
+            Path mount = Files.createDirectories(Path.of(one("name: key, mountPath: ([^}]+)}")));
+            for (String file : all("--from-file=(\\S+)", line)) {
+                Files.copy(root.resolve(file), mount.resolve(file));
+            }
             return "";
         }
         switch (line) {
@@ -142,7 +153,7 @@ final class KubernetesIT {
             pod.awaitLine("closed broker=", DEADLINE);
             assertTrue(pod.awaitEnd(DEADLINE), pod::tail);
             String other = "kubectl exec -i tidemark-" + (index + 1) % pods.size() + " -- tidemark ";
-            follow("seq 10000 | " + other + "produce orders");
+            follow("seq 10000 | " + other + "produce orders --command-config " + one("--config=(\\S+)"));
 
             start(index);
             awaitReady(index);
@@ -163,7 +174,7 @@ final class KubernetesIT {
                         .collect(Collectors.joining()));
         Files.move(next, root.resolve("hosts"), StandardCopyOption.ATOMIC_MOVE);
         List<String> command = new ArrayList<>(List.of(entryPoint));
-        String volume = one("mountPath: ([^}]+)}");
+        String volume = one("name: data, mountPath: ([^}]+)}");
         for (String argument : all(" +- (.+)", one("(?s) args:\n(.*?)\n +\\w+:\n"))) {
             command.add(expand(argument, variables(index)).replace(volume, volume + "-" + index));
         }

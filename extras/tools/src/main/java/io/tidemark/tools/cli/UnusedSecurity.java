@@ -2,6 +2,7 @@ package io.tidemark.tools.cli;
 
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.security.SecurityConfig;
+import io.tidemark.tools.system.CommandFailure;
 import java.io.PrintStream;
 import java.util.Collection;
 import java.util.List;
@@ -13,15 +14,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Warns about security options, keys and environment variables that a command accepts but does not apply. Rejecting
- * them would break command lines that work. The warnings name the settings, never their values.
+ * Warns about security options, keys and environment variables that a command accepts but does not apply. One file
+ * serves many commands, so only a broker rejects them. The messages name the settings, never their values.
  */
 public final class UnusedSecurity {
     private static final String COORDINATION = "coordination.";
 
     /** A client warns about every other security key, so a new key is never dropped silently. */
     private static final Pattern CLIENT_KEYS = Pattern.compile("security\\.(inter\\.broker\\.)?protocol"
-            + "|ssl\\.((keystore|key|truststore)\\..*|endpoint\\..*|enabled\\.protocols|cipher\\.suites)"
+            + "|ssl\\.((cluster|keystore|key|truststore)\\..*|endpoint\\..*|enabled\\.protocols|cipher\\.suites)"
             + "|sasl\\.(username|password.*|jaas\\.config|mechanism.*)");
 
     private final PrintStream err;
@@ -33,10 +34,19 @@ public final class UnusedSecurity {
     /** Prints one line, unless there are no names. */
     public void warn(Collection<String> names, String reason) {
         if (!names.isEmpty()) {
-            err.println("warning: " + SafeText.escape(String.join(", ", names)) + (names.size() == 1 ? " has" : " have")
-                    + " no effect, because " + reason);
+            err.println("warning: " + describe(names, reason));
             err.flush();
         }
+    }
+
+    private static String describe(Collection<String> names, String reason) {
+        return SafeText.escape(String.join(", ", names)) + (names.size() == 1 ? " has" : " have")
+                + " no effect, because " + reason;
+    }
+
+    private static String notFromEnvironment(String option) {
+        return "commands take no security keys from the environment; set them in the " + option
+                + " file, where a password can be ${env:NAME}";
     }
 
     /** For a client that is given the addresses of brokers, and so never contacts the coordination service. */
@@ -79,20 +89,15 @@ public final class UnusedSecurity {
                     "security.protocol=" + security.protocol() + " connects WITHOUT TLS; set it to SSL or SASL_SSL");
         }
         checkLogin(file, security);
-        checkEnvironment(file, environment, "--command-config");
+        warn(inEnvironment(file, environment), notFromEnvironment("--command-config"));
     }
 
-    /** Checks the keys of a broker's file and options together. */
-    public void checkBroker(Map<String, String> given, SecurityConfig security, Map<String, String> environment) {
-        if (security.keyStore().isPresent()) {
-            checkStoreTypes(given, security);
-        } else {
-            warn(
-                    keys(given, key -> key.startsWith("ssl.") && isKnown(key)),
-                    "the broker runs WITHOUT TLS; set ssl.keystore.location");
+    /** Fails the start of a broker if the environment has security keys. Its configuration checks the others. */
+    public static void checkBroker(Map<String, String> given, Map<String, String> environment) {
+        List<String> names = inEnvironment(given, environment);
+        if (!names.isEmpty()) {
+            throw new CommandFailure(describe(names, notFromEnvironment("--config")) + ", or unset them");
         }
-        checkLogin(given, security);
-        checkEnvironment(given, environment, "--config");
     }
 
     private void checkStoreTypes(Map<String, String> given, SecurityConfig security) {
@@ -114,17 +119,14 @@ public final class UnusedSecurity {
     }
 
     /** The Spring Boot starter reads variables that are named after keys, and the command line does not. */
-    private void checkEnvironment(Map<String, String> given, Map<String, String> environment, String option) {
-        warn(
-                keys(
-                        environment,
-                        name -> name.startsWith("TIDEMARK_")
-                                && isKnown(name.replaceFirst("TIDEMARK_((CLIENT|BROKER)_)?", "")
-                                        .replace('_', '.')
-                                        .toLowerCase(Locale.ROOT))
-                                && given.values().stream().noneMatch(value -> value.contains("${env:" + name + "}"))),
-                "commands take no security keys from the environment; set them in the " + option
-                        + " file, where a password can be ${env:NAME}");
+    private static List<String> inEnvironment(Map<String, String> given, Map<String, String> environment) {
+        return keys(
+                environment,
+                name -> name.startsWith("TIDEMARK_")
+                        && isKnown(name.replaceFirst("TIDEMARK_((CLIENT|BROKER)_)?", "")
+                                .replace('_', '.')
+                                .toLowerCase(Locale.ROOT))
+                        && given.values().stream().noneMatch(value -> value.contains("${env:" + name + "}")));
     }
 
     private static boolean isKnown(String key) {

@@ -239,7 +239,7 @@ class EmbeddedMoveTest {
         writeAndReadAll();
     }
 
-    /** Returns the commands below a heading, with this test's addresses and directories. */
+    /** Returns the commands below a heading, with this test's addresses and directories, and without TLS. */
     private List<List<String>> guide(String heading) throws IOException {
         List<List<String>> commands = Files.readAllLines(Path.of("../../docs/operations/live-move.md")).stream()
                 .dropWhile(line -> !line.endsWith("# " + heading))
@@ -248,6 +248,7 @@ class EmbeddedMoveTest {
                 .map(String::strip)
                 .filter(line -> line.startsWith("tidemark "))
                 .map(line -> line.replaceFirst(" +#.*", "")
+                        .replaceAll(" --\\S*config \\w+\\.properties", "")
                         .replace("$U", first)
                         .replace("/data", root.toString())
                         .replace("h1:9092", brokers.get(1).address()))
