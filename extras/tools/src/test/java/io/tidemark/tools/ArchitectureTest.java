@@ -17,6 +17,7 @@ import io.tidemark.coordination.internal.support.DurableFiles;
 import io.tidemark.log.io.internal.LockFile;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.memory.Utf8;
 import io.tidemark.log.store.StoreVerdict;
 import io.tidemark.wire.ErrorCode;
 import java.nio.channels.FileChannel;
@@ -65,7 +66,12 @@ final class ArchitectureTest {
                             "io.tidemark.wire..",
                             "io.netty..")
                     .and(not(belongToAnyOf(
-                            ErrorCode.class, LockFile.class, Buffers.class, LogFile.class, StoreVerdict.class))));
+                            ErrorCode.class,
+                            LockFile.class,
+                            Buffers.class,
+                            Utf8.class,
+                            LogFile.class,
+                            StoreVerdict.class))));
 
     @ArchTest
     static final ArchRule ONLY_SYSTEM_USES_CLOCKS_AND_THREADS = noClasses()

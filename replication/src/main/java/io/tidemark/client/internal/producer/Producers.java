@@ -3,7 +3,6 @@ package io.tidemark.client.internal.producer;
 import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
-import io.tidemark.client.RecordPosition;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.ClientTask;
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.function.BiConsumer;
 
 /** The open producers of a client. Thread-safe, except for the methods of {@link ClientTask}. */
 public final class Producers implements ClientTask {
@@ -54,19 +52,6 @@ public final class Producers implements ClientTask {
     /** Returns the transactions of a producer from {@link #open}, for a caller that must not block. */
     public static ProducerTransactions transactionsOf(Producer producer) {
         return ((ClientProducer) producer).transactions();
-    }
-
-    /**
-     * Like {@code send.whenComplete(action)}, for a library that only measures the send and returns its future. A
-     * failure is still logged and thrown unless the application looks at it.
-     */
-    public static void watch(
-            CompletableFuture<RecordPosition> send, BiConsumer<? super RecordPosition, ? super Throwable> action) {
-        if (send instanceof SendFuture own) {
-            own.watch(action);
-        } else {
-            var unused = send.whenComplete(action);
-        }
     }
 
     Compressors compressors() {

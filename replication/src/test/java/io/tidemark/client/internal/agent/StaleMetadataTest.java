@@ -1,10 +1,12 @@
 package io.tidemark.client.internal.agent;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientConfig;
 import io.tidemark.client.Consumer;
+import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.RecordPosition;
 import io.tidemark.client.UnknownTopicException;
@@ -141,7 +143,7 @@ class StaleMetadataTest {
             results.complete(sent);
         });
         var sent = Await.value(results);
-        producer.close();
+        assertThrows(FailedSendsException.class, producer::close);
         assertEquals(List.of("a", "b", "c"), cluster.values(created.join()));
         Await.failure(UnknownTopicException.class, sent.get(0));
         assertEquals(1, Await.value(sent.get(1)).partition());

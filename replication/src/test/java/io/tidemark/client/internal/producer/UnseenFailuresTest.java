@@ -177,7 +177,7 @@ class UnseenFailuresTest {
                 send -> send.thenAccept(position -> {}).thenRun(() -> {}),
                 send -> send.orTimeout(1, TimeUnit.DAYS),
                 send -> send.cancel(false),
-                send -> Producers.watch(send, (position, failure) -> {}));
+                send -> ((SendFuture) send).watch((position, failure) -> {}));
         for (var use : uses) {
             use.accept(failed());
             assertThrows(FailedSendsException.class, producer::flush);
