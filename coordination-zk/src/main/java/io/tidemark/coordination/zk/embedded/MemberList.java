@@ -150,11 +150,10 @@ record MemberList(
         boolean isLoopback = all.get(0).isLoopback()
                 && (bind == null || LOOPBACK.matcher(bind).matches());
         if (tls == null && !allowsPlaintext && !isLoopback) {
-            throw new IllegalArgumentException(
-                    "an embedded ZooKeeper needs TLS beyond loopback: members=" + all
-                            + (bind == null ? "" : ", bind=" + bind)
-                            + "; set coordination.tls.cluster.key.file, or coordination.tls.key.file and"
-                            + " coordination.tls.trust.file, or add ?plaintext=true to the URI if everyone who can reach"
+            throw new IllegalArgumentException("an embedded ZooKeeper needs TLS beyond loopback: members=" + all
+                    + (bind == null ? "" : ", bind=" + bind)
+                    + "; set coordination.tls.cluster.key.file, or coordination.tls.key.file and"
+                    + " coordination.tls.trust.file, or add ?plaintext=true to the URI if everyone who can reach"
                     + " these ports may change the metadata");
         }
         // With the JDK's trust store, any publicly issued certificate would be admitted.
