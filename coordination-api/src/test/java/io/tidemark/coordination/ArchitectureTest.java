@@ -13,6 +13,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.coordination.internal.support.DurableFiles;
+import io.tidemark.coordination.internal.support.PrivateFiles;
 import io.tidemark.coordination.internal.support.SystemSeam;
 import io.tidemark.testing.StructureRules;
 import io.tidemark.testing.StructureRules.MainClasses;
@@ -87,6 +88,8 @@ final class ArchitectureTest {
             .doNotHaveFullyQualifiedName(SystemSeam.class.getName())
             .and()
             .doNotHaveFullyQualifiedName(DurableFiles.class.getName())
+            .and()
+            .doNotHaveFullyQualifiedName(PrivateFiles.class.getName())
             .and()
             .haveNameNotMatching("io\\.tidemark\\.coordination\\.local\\.DiskDirectory.*")
             .should()

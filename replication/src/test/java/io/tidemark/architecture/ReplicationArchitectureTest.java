@@ -21,6 +21,7 @@ import io.tidemark.coordination.Secret;
 import io.tidemark.coordination.TlsStore;
 import io.tidemark.coordination.internal.TlsMaterial;
 import io.tidemark.coordination.internal.support.DurableFiles;
+import io.tidemark.coordination.internal.support.PrivateFiles;
 import io.tidemark.coordination.internal.support.SystemSeam;
 import io.tidemark.coordination.internal.support.TypedPath;
 import io.tidemark.coordination.internal.support.TypedText;
@@ -127,6 +128,7 @@ class ReplicationArchitectureTest {
                     .and(not(belongToAnyOf(
                             CoordinationException.class,
                             DurableFiles.class,
+                            PrivateFiles.class,
                             Secret.class,
                             SystemSeam.class,
                             TlsMaterial.class,

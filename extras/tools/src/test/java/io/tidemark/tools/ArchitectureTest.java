@@ -14,6 +14,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.coordination.internal.support.DurableFiles;
+import io.tidemark.coordination.internal.support.PrivateFiles;
 import io.tidemark.log.io.internal.LockFile;
 import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.memory.Buffers;
@@ -50,7 +51,7 @@ final class ArchitectureTest {
             .resideInAPackage(SYSTEM)
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.apache.commons.io..", "org.jspecify..", SYSTEM)
-                    .or(belongToAnyOf(DurableFiles.class, Processes.class)));
+                    .or(belongToAnyOf(DurableFiles.class, PrivateFiles.class, Processes.class)));
 
     // Tools use the public API and the metadata classes, not broker internals.
     @ArchTest
