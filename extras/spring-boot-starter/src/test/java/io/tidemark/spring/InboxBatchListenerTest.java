@@ -28,7 +28,7 @@ class InboxBatchListenerTest extends DatabaseCase {
     }
 
     @Test
-    void shouldTakeNoRoundTripForEachRecord() {
+    void shouldTakeNoRoundTripForEachRecordAndForgetDeletedOnes() {
         List<String> sent = IntStream.range(0, 2000).mapToObj(i -> "order " + i).toList();
         try (TcpProxy proxy = TcpProxy.to(postgres.port());
                 ConfigurableApplicationContext context = run(
@@ -47,6 +47,15 @@ class InboxBatchListenerTest extends DatabaseCase {
             assertEquals(sent, billing.orders);
             long roundTrips = proxy.roundTrips() - before;
             assertTrue(roundTrips < sent.size() / 10, "roundTrips=" + roundTrips);
+
+            context.stop();
+            context.getBean(Client.class).admin().deleteRecords("orders", 0, -1);
+            sql.execute("UPDATE tidemark_inbox SET expires_at = expires_at - interval '15 days'");
+            context.start();
+            await(
+                    "the sweep",
+                    () -> sql.queryForList("SELECT 1 FROM tidemark_inbox WHERE partition = 0")
+                            .isEmpty());
         }
     }
 }

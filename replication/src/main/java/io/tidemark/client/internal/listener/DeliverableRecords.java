@@ -1,8 +1,9 @@
 package io.tidemark.client.internal.listener;
 
+import io.tidemark.client.Admin;
 import io.tidemark.client.AuthorizationException;
-import io.tidemark.client.Client;
 import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.Consumer;
 import io.tidemark.client.DeadLetter;
 import io.tidemark.client.Listener;
 import io.tidemark.client.RecordPosition;
@@ -12,16 +13,31 @@ import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.TopicPartition;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** One run of {@link Listener#forEachDeliverable}. Not thread-safe. */
 final class DeliverableRecords {
-    private final Client client;
-    private final ListenerSettings settings;
-    private final Consumer<ConsumedRecord> action;
+    /** Reads a topic as {@link StoredRecords} does. */
+    interface TopicReader {
+        void read(String topic, Predicate<List<ConsumedRecord>> wantsMore);
+    }
 
-    DeliverableRecords(Client client, ListenerSettings settings, Consumer<ConsumedRecord> action) {
-        this.client = client;
+    private final Admin admin;
+    private final Supplier<Consumer> consumers;
+    private final TopicReader reader;
+    private final ListenerSettings settings;
+    private final java.util.function.Consumer<ConsumedRecord> action;
+
+    DeliverableRecords(
+            Admin admin,
+            Supplier<Consumer> consumers,
+            TopicReader reader,
+            ListenerSettings settings,
+            java.util.function.Consumer<ConsumedRecord> action) {
+        this.admin = admin;
+        this.consumers = consumers;
+        this.reader = reader;
         this.settings = settings;
         this.action = action;
     }
@@ -35,7 +51,7 @@ final class DeliverableRecords {
             return false;
         }
         readCopies();
-        StoredRecords.read(client, settings.topic(), Long.MAX_VALUE, records -> {
+        reader.read(settings.topic(), records -> {
             records.forEach(action);
             return true;
         });
@@ -44,21 +60,21 @@ final class DeliverableRecords {
     }
 
     private boolean mayHaveDeleted() {
-        TopicDescription topic = client.admin().describeTopic(settings.topic());
+        TopicDescription topic = admin.describeTopic(settings.topic());
         if (topic.settings().getOrDefault("cleanup.policy", "").contains("compact")) {
             return true;
         }
         List<TopicPartition> partitions = topic.partitions().stream()
                 .map(partition -> new TopicPartition(settings.topic(), partition.partition()))
                 .toList();
-        try (var consumer = client.consumer()) {
+        try (Consumer consumer = consumers.get()) {
             return consumer.beginningOffsets(partitions).values().stream().anyMatch(offset -> offset > 0);
         }
     }
 
     /** Any group's dead letter returns to all groups, and nothing lists the topics that have such letters. */
     private void readCopies() {
-        List<String> others = client.admin().listTopics().stream()
+        List<String> others = admin.listTopics().stream()
                 .filter(topic -> !topic.equals(settings.topic()))
                 .toList();
         // Records move from retry topics to dead letters, so they are read in that order.
@@ -70,7 +86,7 @@ final class DeliverableRecords {
     private void readIfCopies(String topic) {
         AtomicBoolean hasCopies = new AtomicBoolean();
         try {
-            StoredRecords.read(client, topic, Long.MAX_VALUE, records -> {
+            reader.read(topic, records -> {
                 for (ConsumedRecord record : records) {
                     if (isCopy(record)) {
                         hasCopies.set(true);

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.listener;
 
+import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Listener;
@@ -40,7 +41,10 @@ final class ListenerControl implements Listener {
 
     @Override
     public boolean forEachDeliverable(Consumer<ConsumedRecord> action) {
-        return new DeliverableRecords(owner.client(), settings, action).read();
+        final Client client = owner.client();
+        final DeliverableRecords.TopicReader reader =
+                (topic, wantsMore) -> StoredRecords.read(client, topic, Long.MAX_VALUE, wantsMore);
+        return new DeliverableRecords(client.admin(), client::consumer, reader, settings, action).read();
     }
 
     @Override
