@@ -11,7 +11,8 @@ import java.util.TreeMap;
 /**
  * Selects the segments that a store deletes for its size limit. Logs with limited or default retention lose their
  * oldest segments first. Topics that were given unlimited retention lose segments only if they and the undeletable logs
- * alone exceed the limit: the largest topic first, and none that is within its {@linkplain RetentionRules#shareOf share}.
+ * alone exceed the limit: the largest topic first, and none that is within its
+ * {@linkplain RetentionRules#shareOf share}.
  */
 public final class SizeLimitPolicy {
     /** The part of the limit that active segments may use while deletion cannot make enough room. */

@@ -233,8 +233,7 @@ class StatusPageTest {
         browser.evaluate(select("#topics a") + ".focus()");
         show(status(withMoreTopics(COMPACTED), 700, 0, 2001), "700");
         assertEquals(
-                "orders|offline|2,000|3|≥ 1,399,200|≥ 99,950|≥ 2.5 GiB|7 d, 1 GiB|–",
-                browser.evaluate(row("topics", 0)));
+                "orders|offline|2,000|3|≥ 1,399,200|≥ 99,950|≥ 2.5 GiB|1 GiB|–", browser.evaluate(row("topics", 0)));
         assertEquals("constructor|online|1|3|700|–|–|compact|1 h ago", browser.evaluate(row("topics", 1)));
         for (int direction = 0; direction < 2; direction++) {
             click("#topics th button");
