@@ -30,6 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Old records go, by age, size and request; nothing else does. */
 @Tag("windows")
@@ -610,6 +612,26 @@ class LogRetentionTest {
             append(log, 0, "c");
             assertEquals(List.of("00000000000000000000.log", "00000000000000000002.log"), files(".log"));
             assertEquals(List.of("0@0=a", "1@0=b", "2@0=c"), records(log, 0));
+        }
+    }
+
+    // Nothing deletes the segments of a log without an age limit, so its rolls must not outgrow the heap.
+    @ParameterizedTest
+    @CsvSource({"false, 4", "true, 10"})
+    void shouldRollByAgeBeyondTheSegmentMemoryOnlyIfRecordsExpire(boolean expires, int segments) throws IOException {
+        try (LogStore store =
+                open(LogStoreConfig.builder().segmentMemoryBytes(2 * 256).build())) {
+            final Duration age = expires ? Duration.ofDays(1) : LogConfig.FOREVER;
+            final Log log =
+                    openLog(store, small().segmentAge(HOUR).retentionAge(age).build());
+            for (int i = 0; i < 10; i++) {
+                store.maintain();
+                time.pass(HOUR.plusMinutes(1));
+                store.maintain();
+                append(log, 0, "a");
+            }
+            assertEquals(segments, files(".log").size());
+            assertEquals(10, records(log, 0).size());
         }
     }
 

@@ -257,10 +257,20 @@ public final class LogRetention {
         }
         final long bornMs = Math.min(nowMs, ages.firstMs(active));
         final LogConfig config = settings.config();
-        return nowMs - bornMs >= config.segmentAge().toMillis()
+        return (nowMs - bornMs >= config.segmentAge().toMillis() && mayRollByAge())
                 || hidesGarbage(active)
                 || (config.cleanupPolicy().compacts()
                         && nowMs - bornMs >= config.compactionLagMax().toMillis());
+    }
+
+    /**
+     * A slow log that neither expires nor compacts gains a segment per {@code segmentAge} for ever, or 13 KB of heap a
+     * year by default. So it stops rolling by age while the store has too many segments.
+     */
+    private boolean mayRollByAge() {
+        return !context.files().cache().isEnlarging()
+                || settings.config().cleanupPolicy().compacts()
+                || settings.retentionRules().ageMaxMs() != Long.MAX_VALUE;
     }
 
     /** Compaction cannot reach the active segment, so that of a standalone log may not outgrow the rest by much. */

@@ -87,6 +87,11 @@ public final class MappingCache {
         isEnlarging = isDue;
     }
 
+    /** Returns whether the closed segments exceed their share of the heap. */
+    public boolean isEnlarging() {
+        return isEnlarging;
+    }
+
     /**
      * Returns the size for a log's active segment. While the store has too many segments, that is at least an eighth of
      * the log, so that their number grows only with the logarithm of the data.
