@@ -49,13 +49,13 @@ record Row(long id, long nonce, String cluster, ProducerRecord record, ByteBuffe
     ProducerRecord toPublish() {
         List<RecordHeader> stored = new ArrayList<>();
         for (ByteBuffer encoded = headers.duplicate(); encoded.hasRemaining(); ) {
-            stored.add(new RecordHeader(new String(Objects.requireNonNull(get(encoded)), UTF_8), get(encoded)));
+            stored.add(new RecordHeader(Objects.requireNonNull(get(encoded)), get(encoded)));
         }
-        if (!stored.isEmpty() && stored.get(0).key().equals(Destination.HEADER)) {
+        if (!stored.isEmpty() && stored.get(0).hasKey(Destination.HEADER)) {
             return record.withHeaders(stored.subList(1, stored.size()));
         }
         // Release 0.7 stores no id. The nonce differs for a row that gets the same row id after a restore.
-        stored.removeIf(header -> RESERVED.contains(header.key()));
+        stored.removeIf(Row::isReserved);
         stored.add(new OutboxId(new UUID(id, nonce)).toHeader(record));
         return record.withHeaders(stored);
     }
@@ -69,14 +69,19 @@ record Row(long id, long nonce, String cluster, ProducerRecord record, ByteBuffe
         put(encoded, Destination.HEADER, tag.getBytes(UTF_8));
         RecordHeaders own = record.headers();
         if (own != null) {
-            own.forEach((key, value) -> {
-                if (!RESERVED.contains(key)) {
-                    put(encoded, key, value);
+            own.forEachBytes((key, value) -> {
+                if (!isReserved(new RecordHeader(key, value))) {
+                    put(encoded, key);
+                    put(encoded, value);
                 }
             });
         }
         put(encoded, OutboxId.HEADER, new OutboxId(id).toHeader(record).value());
         return encoded.toByteArray();
+    }
+
+    private static boolean isReserved(RecordHeader header) {
+        return RESERVED.stream().anyMatch(header::hasKey);
     }
 
     private static void put(ByteArrayOutputStream encoded, String key, byte @Nullable [] value) {

@@ -131,7 +131,8 @@ class OutboxTest extends DatabaseCase {
                 .withTimestamp(7)
                 .withHeader("ü", new byte[] {0})
                 .withHeader("ü", null)
-                .withHeader("", new byte[0]);
+                .withHeader("", new byte[0])
+                .withHeaders(List.of(new RecordHeader(new byte[] {-1}, null)));
         OutboxId forwarded = new OutboxId(UUID.randomUUID());
         ProducerRecord copy = new DeadLetter.Origin("forwarded", 0, 0, 0)
                 .addTo(sent)
@@ -146,9 +147,11 @@ class OutboxTest extends DatabaseCase {
         assertNotEquals(forwarded, OutboxId.of(got).orElseThrow());
         assertEquals(
                 List.of("ü[0]", "ünull", "[]"),
-                got.headers().subList(0, got.headers().size() - 1).stream()
+                got.headers().subList(0, 3).stream()
                         .map(header -> header.key() + Arrays.toString(header.value()))
                         .toList());
+        assertEquals("[-1]", Arrays.toString(got.headers().get(3).keyBytes()));
+        assertEquals(5, got.headers().size());
     }
 
     @Test
