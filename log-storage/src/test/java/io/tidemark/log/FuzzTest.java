@@ -132,7 +132,7 @@ class FuzzTest {
                 records.value();
                 final HeaderCursor headers = records.headers();
                 while (headers.next()) {
-                    headers.key();
+                    headers.keyBytes();
                     headers.value();
                 }
             }

@@ -72,8 +72,7 @@ public final class AdminCommands {
                 AdminSettings.REPLICATION_FACTOR,
                 AdminSettings.MIN_ISR,
                 AdminSettings.DURABILITY,
-                AdminSettings.PLACEMENT,
-                AdminSettings.BY_USE);
+                AdminSettings.PLACEMENT);
         checkKeys(command, Stream.concat(layout, TopicConfig.NAMES.stream()).toArray(String[]::new));
         // An assignment implies both counts.
         boolean isAssigned = !command.targets().isEmpty();
@@ -181,7 +180,7 @@ public final class AdminCommands {
 
     static void checkKeys(AdminCommand command, String... known) {
         for (String key : new TreeSet<>(command.settings().keySet())) {
-            if (!List.of(known).contains(key)) {
+            if (!List.of(known).contains(key) && !key.equals(AdminSettings.BY_USE)) {
                 String hint = Spelling.suggestion(key, List.of(known));
                 throw new IllegalArgumentException("unknown setting: topic=" + command.topic() + ", setting=" + key
                         + (hint.isEmpty() ? "; known are " + new TreeSet<>(List.of(known)) : hint));

@@ -1,6 +1,9 @@
 package io.tidemark.wire;
 
+import org.jetbrains.annotations.ApiStatus;
+
 /** What both ports say when they refuse to add partitions to a compacted topic. */
+@ApiStatus.Internal
 public final class CompactedTopics {
     private CompactedTopics() {}
 

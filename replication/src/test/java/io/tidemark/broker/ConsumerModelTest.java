@@ -385,7 +385,7 @@ class ConsumerModelTest {
         }
 
         private void addPartition() {
-            if (model.partitions() < 4) {
+            if (model.partitions() < 4 && !compacted) {
                 model.addPartition();
                 client.admin().addPartitionsAllowingReordering(topic, model.partitions(), List.of(REPLICAS));
                 produce(model.partitions() - 1, 4);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.Producer;
 import io.tidemark.client.RecordsLostException;
 import io.tidemark.log.Log;
@@ -104,7 +105,9 @@ class LostMarkerTest extends TransactionCase {
             commit(producer, "out", 0, "c");
         }
         assertEquals(List.of("debit", "b", "c"), readPastLosses(committed()));
-        assertEquals(List.of("debit", "b", "unknown", "c"), readPastLosses(ConsumerConfig.builder()));
+        assertEquals(
+                List.of("debit", "b", "unknown", "c"),
+                readPastLosses(ConsumerConfig.builder().isolationLevel(IsolationLevel.READ_UNCOMMITTED)));
     }
 
     @Test

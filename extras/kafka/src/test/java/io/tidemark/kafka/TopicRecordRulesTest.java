@@ -17,6 +17,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.AppendCondition;
+import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.ProducerConfig;
@@ -306,7 +307,7 @@ class TopicRecordRulesTest {
             assertEquals(49, sends.get(49).join().offset());
 
             var large = producer.send(topic, null, new byte[1000]);
-            producer.flush();
+            assertThrows(FailedSendsException.class, producer::flush);
             assertFails(ErrorCode.BATCH_TOO_LARGE, "max.message.bytes=1000", large);
             var atomic = Collections.nCopies(10, new ProducerRecord(topic, null, value));
             assertFails(

@@ -43,6 +43,10 @@ final class NewFiles {
     private static final int STICKY = 1 << 9;
     private static final int SET_GROUP = 1 << 10;
 
+    private static final FileAttribute<?> PRIVATE_DIRECTORY = permissions("rwxrwx---");
+    private static final FileAttribute<?> PRIVATE_FILE = permissions("rw-rw----");
+    private static final FileAttribute<?> READABLE_FILE = permissions("rw-rw-rw-");
+
     private record Access(int uid, int gid, int mode) {
         static Access of(Path path) throws IOException {
             return new Access(get(path, "unix:uid"), get(path, "unix:gid"), get(path, "unix:mode"));
@@ -141,22 +145,25 @@ final class NewFiles {
             missing.add(at);
         }
         final Access model = missing.isEmpty() ? null : modelFor(directory);
-        Files.createDirectories(directory, mode(directory, "rwxrwx---"));
+        Files.createDirectories(directory, mode(directory, PRIVATE_DIRECTORY));
         if (model != null) {
             missing.forEach(created -> apply(model, created, true));
         }
     }
 
     private FileAttribute<?>[] fileMode(Path file) {
-        final Path path = file.toAbsolutePath().normalize();
-        return mode(file, readable.stream().anyMatch(path::startsWith) ? "rw-rw-rw-" : "rw-rw----");
+        final boolean isReadable = !readable.isEmpty()
+                && readable.stream().anyMatch(file.toAbsolutePath().normalize()::startsWith);
+        return mode(file, isReadable ? READABLE_FILE : PRIVATE_FILE);
     }
 
     /** The umask applies to the mode. Without POSIX permissions, a new entry inherits those of its directory. */
-    private static FileAttribute<?>[] mode(Path path, String mode) {
-        return isUnix(path)
-                ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))}
-                : new FileAttribute<?>[0];
+    private static FileAttribute<?>[] mode(Path path, FileAttribute<?> mode) {
+        return isUnix(path) ? new FileAttribute<?>[] {mode} : new FileAttribute<?>[0];
+    }
+
+    private static FileAttribute<?> permissions(String mode) {
+        return PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode));
     }
 
     private static boolean isUnix(Path path) {

@@ -40,7 +40,6 @@ public final class BrokerMetrics {
         agents.conductor().useDiskSpace(disk::current, disk::shortage);
     }
 
-    /** Returns the configuration in effect, whose default retention can depend on the data directory. */
     public BrokerConfig config() {
         return config;
     }

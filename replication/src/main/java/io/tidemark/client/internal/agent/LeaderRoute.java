@@ -13,6 +13,7 @@ public final class LeaderRoute {
     private @Nullable UUID topicId;
     private int leaderEpoch = -1;
     private boolean isConfirmed;
+    private String obstacle = "";
 
     private LeaderRoute(boolean forReads) {
         this.forReads = forReads;
@@ -65,5 +66,14 @@ public final class LeaderRoute {
 
     public void isConfirmed(boolean confirmed) {
         isConfirmed = confirmed;
+    }
+
+    /** Returns why the partition accepts no batch, or empty. Batches behind the first do not learn that themselves. */
+    public String obstacle() {
+        return obstacle;
+    }
+
+    public void obstacle(String rejection) {
+        obstacle = rejection;
     }
 }

@@ -8,7 +8,6 @@ import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.client.internal.support.SafeDeque;
 import io.tidemark.log.BatchBuilder;
 import io.tidemark.log.thread.Headroom;
-import io.tidemark.wire.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -79,7 +78,6 @@ final class PartitionQueue {
     private final LeaderRoute route = LeaderRoute.forWrites();
     private long sequenceTerm = -1;
     private int nextSequence;
-    private String obstacle = "";
     private volatile long completedCount;
 
     /** The {@link Metadata#mark} from when the queue last became active. */
@@ -99,20 +97,6 @@ final class PartitionQueue {
 
     int partition() {
         return partition;
-    }
-
-    /** Remembers a rejection that applies to the whole partition, until a batch is stored. */
-    void onReply(ErrorCode code, String text) {
-        if (code == ErrorCode.NONE) {
-            obstacle = "";
-        } else if (Retries.lasts(code)) {
-            obstacle = code + ": " + text;
-        }
-    }
-
-    /** Returns why the partition accepts no batch, or empty. Batches behind the first do not learn that themselves. */
-    String obstacle() {
-        return obstacle;
     }
 
     int topicBytesMax() {

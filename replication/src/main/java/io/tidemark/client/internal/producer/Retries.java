@@ -50,7 +50,7 @@ final class Retries {
     static long expiryNs(PartitionQueue queue, BatchDelivery batch) {
         final boolean expectsRejection = batch.state() == BatchDelivery.State.IN_FLIGHT
                 && !batch.maybeStored()
-                && !queue.obstacle().isEmpty();
+                && !queue.route().obstacle().isEmpty();
         return Deadlines.after(batch.records.deadlineNs(), expectsRejection ? LAST_REPLY_NS : 0);
     }
 
@@ -95,8 +95,8 @@ final class Retries {
     private String lastFailure(PartitionQueue queue, BatchDelivery batch) {
         final boolean waitsForOthers =
                 batch.lastFailure().isEmpty() || ReplyKind.of(batch.lastCode()) == ReplyKind.SEQUENCE;
-        if (waitsForOthers && !queue.obstacle().isEmpty()) {
-            return queue.obstacle();
+        if (waitsForOthers && !queue.route().obstacle().isEmpty()) {
+            return queue.route().obstacle();
         }
         return batch.lastFailure().isEmpty() ? failureOfRoute(queue) : batch.lastFailure();
     }

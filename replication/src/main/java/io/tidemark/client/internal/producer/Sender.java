@@ -569,7 +569,9 @@ final class Sender {
         // The message can be read only once, because reading advances the decoder.
         final String text = reply.message();
         queue.route().isConfirmed(code == ErrorCode.NONE);
-        queue.onReply(code, text);
+        if (code == ErrorCode.NONE || Retries.lasts(code)) {
+            queue.route().obstacle(code == ErrorCode.NONE ? "" : code + ": " + text);
+        }
         switch (ReplyKind.of(code)) {
             case STORED -> {
                 batch.succeed(config.acks() == Acks.NONE ? RecordPosition.NO_OFFSET : baseOffset);

@@ -45,8 +45,8 @@ import org.junit.jupiter.api.io.TempDir;
 class UnseenFailuresTest {
     private static final int LIMIT = 20_000;
     private static final long SECOND_NS = 1_000_000_000L;
-    private static final TidemarkException UNKNOWN = new UnknownTopicException("no such topic");
 
+    private final TidemarkException unknown = new UnknownTopicException("no such topic");
     private Broker broker;
     private Client client;
     private Producer producer;
@@ -225,9 +225,9 @@ class UnseenFailuresTest {
     void shouldLogAfterADelayAndAtMostOnceASecond() {
         final AtomicLong nowNs = new AtomicLong();
         final UnseenFailures failures = new UnseenFailures(nowNs::get);
-        failures.add(1, "a", UNKNOWN, 1);
+        failures.add(1, "a", unknown, 1);
         failures.tick(nowNs.addAndGet(SECOND_NS - 1));
-        failures.add(1, "b", UNKNOWN, 7);
+        failures.add(1, "b", unknown, 7);
         assertEquals(List.of(), log.remaining());
 
         failures.tick(nowNs.addAndGet(1));
@@ -244,13 +244,13 @@ class UnseenFailuresTest {
             final UnseenFailures failures = new UnseenFailures(() -> 0);
             final List<UnseenFailures.Entry> entries = new ArrayList<>();
             for (int thread = 0; thread < count; thread++) {
-                entries.add(failures.add(thread, "a", UNKNOWN, 1));
+                entries.add(failures.add(thread, "a", unknown, 1));
             }
             entries.forEach(entry -> entry.withdraw(true));
             assertTrue(failures.isEmpty());
 
             for (int thread = 0; thread < count; thread++) {
-                failures.add(thread, "a", UNKNOWN, 1);
+                failures.add(thread, "a", unknown, 1);
             }
             final FailedSendsException thrown = assertThrows(FailedSendsException.class, failures::throwAll);
             assertTrue(thrown.getMessage().contains("count=" + count + ","), thrown::getMessage);
