@@ -7,6 +7,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 
 /** Files that a command shares with its child processes. Any thread. */
 public final class SharedFiles {
@@ -21,7 +22,7 @@ public final class SharedFiles {
      */
     public static void create(Path file, byte[] content) {
         try {
-            PrivateFiles.createDirectories(file.toAbsolutePath().getParent());
+            PrivateFiles.createDirectories(Objects.requireNonNull(file.toAbsolutePath().getParent()));
             Files.write(file, content);
         } catch (IOException e) {
             throw new CommandFailure("cannot create a file: file=" + file + ", cause=" + Directories.describe(e), e);
