@@ -48,7 +48,8 @@ public interface Listener extends AutoCloseable {
      * Passes each record to the action that this listener's group could get from now on, as after a reset of its
      * offsets or a resend. An inbox may forget all others. These are the topic's records, and the originals of the dead
      * letters, delayed retries and resent copies in all topics that the client may read. A record can come several
-     * times, and copies from other topics come too. Blocks until all are read.
+     * times. Copies from other topics come too, and so do the records of open and aborted transactions. Blocks until
+     * all are read.
      *
      * @return false if the topic is not compacted and still has its first records. Nothing is read then
      * @throws TidemarkException if a topic is unavailable

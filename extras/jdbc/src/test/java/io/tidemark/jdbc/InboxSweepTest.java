@@ -6,6 +6,7 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Listener;
 import io.tidemark.client.OutboxId;
 import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ResendOptions;
 import java.io.IOException;
@@ -137,6 +138,25 @@ class InboxSweepTest extends DatabaseCase {
         sweep();
         assertEquals(List.of(false, false), apply(records(name)));
         assertEquals(List.of(false, false, false, true), apply(all));
+    }
+
+    @Test
+    void shouldRememberARecordBehindAnOpenTransaction() throws SQLException {
+        ProducerRecord republished = withId("republished");
+        store(republished);
+        List<ConsumedRecord> all = records(name);
+        apply(all);
+        client.admin().deleteRecords(name, 0, 1);
+        pass(15);
+
+        Producer open = closing(
+                client.producer(ProducerConfig.builder().transactionalId(name).build()));
+        open.beginTransaction();
+        open.send(topic.record("k", "open")).join();
+        store(republished);
+        sweep();
+        open.abortTransaction();
+        assertEquals(List.of(false), apply(all));
     }
 
     @Test

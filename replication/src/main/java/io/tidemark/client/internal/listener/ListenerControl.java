@@ -3,6 +3,7 @@ package io.tidemark.client.internal.listener;
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
 import io.tidemark.client.ConsumedRecord;
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
 import java.util.List;
@@ -42,8 +43,9 @@ final class ListenerControl implements Listener {
     @Override
     public boolean forEachDeliverable(Consumer<ConsumedRecord> action) {
         final Client client = owner.client();
-        final DeliverableRecords.TopicReader reader =
-                (topic, wantsMore) -> StoredRecords.read(client, topic, Long.MAX_VALUE, wantsMore);
+        // A committed read would end at an open transaction, and miss the records behind it.
+        final DeliverableRecords.TopicReader reader = (topic, wantsMore) ->
+                StoredRecords.read(client, topic, IsolationLevel.READ_UNCOMMITTED, Long.MAX_VALUE, wantsMore);
         return new DeliverableRecords(client.admin(), client::consumer, reader, settings, action).read();
     }
 

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
 
-/** Reads the committed records that a topic has now, one partition after the other. */
+/** Reads the records that a topic has now, one partition after the other. */
 public final class StoredRecords {
     private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
     private static final int EMPTY_POLLS_MAX = 600;
@@ -24,13 +24,18 @@ public final class StoredRecords {
     private StoredRecords() {}
 
     /**
-     * Passes at most {@code max} records to the action, in lists from one partition.
+     * Passes at most {@code max} committed records to the action, in lists from one partition.
      *
      * @param action returns whether it wants more
      */
     public static void read(Client client, String topic, long max, Predicate<List<ConsumedRecord>> action) {
+        read(client, topic, IsolationLevel.READ_COMMITTED, max, action);
+    }
+
+    static void read(
+            Client client, String topic, IsolationLevel level, long max, Predicate<List<ConsumedRecord>> action) {
         ConsumerConfig config = ConsumerConfig.builder()
-                .isolationLevel(IsolationLevel.READ_COMMITTED)
+                .isolationLevel(level)
                 .autoOffsetReset(OffsetReset.EARLIEST)
                 .maxPollRecords(RECORDS_PER_POLL)
                 .build();
