@@ -3,6 +3,7 @@ package io.tidemark.junit;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
+import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.coordination.local.LocalStore;
@@ -151,10 +152,18 @@ public final class TidemarkCluster
     public synchronized Client client() {
         if (client == null) {
             Client opened = Client.connect(addresses());
-            resources.push(() -> opened.close(Duration.ZERO));
+            resources.push(() -> abandon(opened));
             client = opened;
         }
         return client;
+    }
+
+    private static void abandon(Client opened) {
+        try {
+            opened.close(Duration.ZERO);
+        } catch (FailedSendsException logged) {
+            // This close fails the sends that are under way, and the cluster's records are about to be deleted anyway.
+        }
     }
 
     /** Returns a running broker. A restart replaces the instance. */

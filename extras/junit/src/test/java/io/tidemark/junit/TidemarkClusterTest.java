@@ -58,6 +58,19 @@ class TidemarkClusterTest {
     }
 
     @Test
+    void aSendThatIsStillUnderWayDoesNotFailTheClose() {
+        TidemarkCluster cluster =
+                TidemarkCluster.builder().topic("orders", 1).build().start();
+        var producer = cluster.client().producer();
+        producer.send("orders", null, new byte[1]).join();
+        cluster.kill(1);
+        var ignored = producer.send("orders", null, new byte[1]);
+
+        cluster.close();
+        assertTrue(ignored.isCompletedExceptionally());
+    }
+
+    @Test
     void kafkaClientsSeeBrokerOneUnderTheAdvertisedHost() throws Exception {
         try (var cluster = TidemarkCluster.builder()
                         .setting("advertised.host", "localhost")
