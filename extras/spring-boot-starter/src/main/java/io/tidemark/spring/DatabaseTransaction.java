@@ -2,7 +2,9 @@ package io.tidemark.spring;
 
 import java.util.Collections;
 import java.util.IdentityHashMap;
+import java.util.Map;
 import java.util.Set;
+import org.springframework.transaction.support.ResourceHolder;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionSynchronizationUtils;
@@ -20,7 +22,8 @@ final class DatabaseTransaction implements TransactionSynchronization {
         // Spring ends the synchronization before it calls afterCompletion, and the event listeners of that phase.
         if (!TransactionSynchronizationManager.isActualTransactionActive()
                 || !TransactionSynchronizationManager.isSynchronizationActive()
-                || TransactionSynchronizationManager.isCurrentTransactionReadOnly()) {
+                || TransactionSynchronizationManager.isCurrentTransactionReadOnly()
+                || isResourceless()) {
             return false;
         }
         for (TransactionSynchronization callback : TransactionSynchronizationManager.getSynchronizations()) {
@@ -29,6 +32,17 @@ final class DatabaseTransaction implements TransactionSynchronization {
             }
         }
         return !isInLateCallback();
+    }
+
+    /**
+     * Spring Batch runs a step that has no database under such a manager, which binds itself to the thread. It is often
+     * no bean. A database's transaction inside the step binds a holder of its connection.
+     */
+    private static boolean isResourceless() {
+        Map<Object, Object> bound = TransactionSynchronizationManager.getResourceMap();
+        return bound.values().stream().noneMatch(ResourceHolder.class::isInstance)
+                && bound.keySet().stream()
+                        .anyMatch(key -> key.getClass().getSimpleName().equals("ResourcelessTransactionManager"));
     }
 
     /**

@@ -25,9 +25,12 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.event.TransactionPhase;
 import org.springframework.transaction.event.TransactionalEventListener;
+import org.springframework.transaction.support.AbstractPlatformTransactionManager;
+import org.springframework.transaction.support.DefaultTransactionStatus;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
@@ -68,6 +71,32 @@ class TemplateTransactionsTest extends DatabaseCase {
         @TransactionalEventListener(phase = TransactionPhase.AFTER_ROLLBACK)
         void on(AfterRollback event) {
             event.step.run();
+        }
+    }
+
+    /** Like that of Spring Batch, it binds only itself to the thread. */
+    static final class ResourcelessTransactionManager extends AbstractPlatformTransactionManager {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        protected Object doGetTransaction() {
+            return new Object();
+        }
+
+        @Override
+        protected void doBegin(Object transaction, TransactionDefinition definition) {
+            TransactionSynchronizationManager.bindResource(this, List.of(transaction));
+        }
+
+        @Override
+        protected void doCommit(DefaultTransactionStatus status) {}
+
+        @Override
+        protected void doRollback(DefaultTransactionStatus status) {}
+
+        @Override
+        protected void doCleanupAfterCompletion(Object transaction) {
+            TransactionSynchronizationManager.unbindResource(this);
         }
     }
 
@@ -215,6 +244,17 @@ class TemplateTransactionsTest extends DatabaseCase {
             manager = new JdbcTransactionManager(new DriverManagerDataSource(url));
             in(REQUIRED, mail("no"), afterCommit(mail("a")), publish(new AfterCommit(mail("b"))))
                     .run();
+            assertEquals(1, errors.size());
+            awaitMails("a", "b");
+        }
+
+        @Test
+        void shouldSendInATransactionWithoutResources() {
+            new TransactionTemplate(new ResourcelessTransactionManager()).executeWithoutResult(status -> {
+                mail("a").run();
+                in(REQUIRED, mail("no")).run();
+                mail("b").run();
+            });
             assertEquals(1, errors.size());
             awaitMails("a", "b");
         }
