@@ -235,6 +235,16 @@ class SecurityOptionsTest {
         assertTrue(err.startsWith("tidemark broker: TIDEMARK_SECURITY_PROTOCOL has no effect"), err);
     }
 
+    @Test
+    void shouldLeaveTheVariablesOfASpringClientToThatClient() {
+        // The data directory is a file, so that the start ends after the check.
+        List<String> errors = Stream.of(Map.of("TIDEMARK_CLIENT_SASL_USERNAME", "u"), Map.<String, String>of())
+                .map(environment ->
+                        run(environment, words("broker --id 1 --data DIR/credentials.pem --coordination local:")))
+                .toList();
+        assertEquals(errors.get(1), errors.get(0));
+    }
+
     private String valueOf(String key) {
         return switch (key.substring(key.lastIndexOf('.') + 1)) {
             case "tls", "hostname", "plaintext", "anonymous" -> "true";

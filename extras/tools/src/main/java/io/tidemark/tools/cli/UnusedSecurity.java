@@ -92,9 +92,14 @@ public final class UnusedSecurity {
         warn(inEnvironment(file, environment), notFromEnvironment("--command-config"));
     }
 
-    /** Fails the start of a broker if the environment has security keys. Its configuration checks the others. */
+    /**
+     * Fails the start of a broker if the environment has security keys. Its configuration checks the others. Those of a
+     * Spring client are not meant for it, although one shell or one file of variables may serve both.
+     */
     public static void checkBroker(Map<String, String> given, Map<String, String> environment) {
-        List<String> names = inEnvironment(given, environment);
+        List<String> names = inEnvironment(given, environment).stream()
+                .filter(name -> !name.startsWith("TIDEMARK_CLIENT_"))
+                .toList();
         if (!names.isEmpty()) {
             throw new CommandFailure(describe(names, notFromEnvironment("--config")) + ", or unset them");
         }
