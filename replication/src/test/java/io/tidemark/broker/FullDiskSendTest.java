@@ -135,6 +135,8 @@ class FullDiskSendTest {
         try (Broker broker = Broker.start(config.reserveBytes(RESERVE).build())) {
             Cluster.await("the largest topic", () -> broker.health().reason().contains("largestTopic=secret"));
             assertContains("Admin.alterTopic(\"secret\"", errorOf(broker, "bob"));
+            // The topic has one segment, so only a limit of 0 frees space.
+            assertContains("--reset retention.bytes", broker.health().reason());
             String hidden = errorOf(broker, "alice");
             assertContains("retention.bytes", hidden);
             assertFalse(hidden.contains("secret"), hidden);

@@ -100,7 +100,8 @@ final class DiskSpace {
                     + " Admin.alterTopic(\"" + topic.name() + "\", Map.of(\"retention.bytes\", \""
                     + topic.retentionBytes() + "\")) or 'tidemark topic alter " + topic.name()
                     + " --config retention.bytes=" + topic.retentionBytes() + "'. The broker's property"
-                    + " retention.bytes does that for every topic without such a setting";
+                    + " retention.bytes does that for every topic without such a setting. The limit deletes later"
+                    + " records too, until you remove it with an empty value or --reset retention.bytes";
         }
         return (policy.compacts() ? "send tombstones, lower its min.compaction.lag.ms, or " : "")
                 + "delete records with Admin.deleteRecords or 'tidemark topic delete-records'";
