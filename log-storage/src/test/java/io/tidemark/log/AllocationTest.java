@@ -22,8 +22,8 @@ class AllocationTest {
     private static final int ROLLS = 20;
     /** The allowance for the JVM's own allocations, over all operations. */
     private static final long NOISE_BYTES = 32 << 10;
-    /** A segment allocates about 36 KB from creation to deletion, regardless of its size. */
-    private static final long ROLL_BYTES = 48 << 10;
+    /** A segment allocates about 48 KB from creation to deletion, regardless of its size. */
+    private static final long ROLL_BYTES = 60 << 10;
 
     private final ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Listener;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.OutboxId;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
@@ -138,6 +139,43 @@ class InboxSweepTest extends DatabaseCase {
         sweep();
         assertEquals(List.of(false, false), apply(records(name)));
         assertEquals(List.of(false, false, false, true), apply(all));
+    }
+
+    @Test
+    void shouldFindItsDeadLettersBehindOrdinaryRecords() throws SQLException {
+        String dead = name + ".dead";
+        client.admin().createTopic(dead, 1, 1);
+        IntStream.range(0, 2000).forEach(i -> producer.send(dead, null, new byte[1], (position, failure) -> {}));
+        producer.flush();
+        store(withId("dead"));
+        List<ConsumedRecord> all = records(name);
+        apply(all);
+        listener = closing(client.listen(topic, name)
+                .finalError(IOException.class)
+                .deadLetters(dead)
+                .start(message -> {
+                    throw new IOException();
+                }));
+        await(2001, () -> records(dead).size());
+        client.admin().deleteRecords(name, 0, -1);
+        pass(15);
+        sweep();
+        assertEquals(List.of(false), apply(all));
+    }
+
+    @Test
+    void shouldForgetNothingWhileACompactedTopicWaitsForItsRestore() throws SQLException {
+        store(withId("lost"));
+        List<ConsumedRecord> all = records(name);
+        apply(all);
+        client.admin().deleteTopic(name);
+        client.admin()
+                .createTopic(NewTopic.builder(name)
+                        .setting("cleanup.policy", "compact")
+                        .build());
+        pass(15);
+        sweep();
+        assertEquals(List.of(false), apply(all));
     }
 
     @Test

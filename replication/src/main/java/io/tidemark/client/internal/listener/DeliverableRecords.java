@@ -12,6 +12,7 @@ import io.tidemark.client.UnknownTopicException;
 import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.log.TopicPartition;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -61,14 +62,16 @@ final class DeliverableRecords {
 
     private boolean mayHaveDeleted() {
         TopicDescription topic = admin.describeTopic(settings.topic());
-        if (topic.settings().getOrDefault("cleanup.policy", "").contains("compact")) {
-            return true;
-        }
+        boolean isCompacted =
+                topic.settings().getOrDefault("cleanup.policy", "").contains("compact");
         List<TopicPartition> partitions = topic.partitions().stream()
                 .map(partition -> new TopicPartition(settings.topic(), partition.partition()))
                 .toList();
         try (Consumer consumer = consumers.get()) {
-            return consumer.beginningOffsets(partitions).values().stream().anyMatch(offset -> offset > 0);
+            // A topic that has never had a record may still wait for its restore.
+            Map<TopicPartition, Long> offsets =
+                    isCompacted ? consumer.endOffsets(partitions) : consumer.beginningOffsets(partitions);
+            return offsets.values().stream().anyMatch(offset -> offset > 0);
         }
     }
 
@@ -82,9 +85,9 @@ final class DeliverableRecords {
         others.stream().filter(topic -> !RetryTopics.matches(topic)).forEach(this::readIfCopies);
     }
 
-    /** Leaves a topic after its first records, unless one of them is a copy. */
+    /** Leaves a topic after its first records, unless one of them is a copy, or it takes this listener's dead letters. */
     private void readIfCopies(String topic) {
-        AtomicBoolean hasCopies = new AtomicBoolean();
+        AtomicBoolean hasCopies = new AtomicBoolean(topic.equals(settings.deadLetters()));
         try {
             reader.read(topic, records -> {
                 for (ConsumedRecord record : records) {
