@@ -308,6 +308,7 @@ final class TidemarkListenerAutoConfigurationTest {
     @Tag("slow")
     void shouldFailTheStartWithAMethodForEachType() {
         assertStartFails(with(Split.class), "common supertype with @JsonTypeInfo, or a topic for each type");
+        assertStartFails(with(Split.class), "invalid configuration: two @TidemarkListener methods");
         assertStartFails(with(Split.class).withPropertyValues("placed=false", "cancelled=false"), "group=split");
     }
 
