@@ -99,6 +99,7 @@ public interface Admin {
     /**
      * Changes a topic's configuration without a restart. The keys are {@code min.isr} (1 to the replication factor),
      * {@code durability}, {@code retention.ms} and {@code retention.bytes} (-1 for no limit), {@code
+     * retention.consumed.ms} (the age at which records go that every group has committed), {@code
      * unclean.leader.election.enable} (true or false), {@code recovery.quorum} ({@code all} or {@code majority}),
      * {@code cleanup.policy} ({@code delete}, {@code compact},
      * {@code compact,delete} or {@code none}), {@code delete.retention.ms}, {@code min.cleanable.dirty.ratio}, {@code

@@ -4,6 +4,7 @@ import io.tidemark.conductor.session.BrokerProfile;
 import io.tidemark.conductor.session.LeaseHolder;
 import io.tidemark.log.retention.RetentionRules;
 import io.tidemark.log.thread.Runner;
+import io.tidemark.metadata.SlowestGroup;
 import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metadata.image.Endpoint;
 import io.tidemark.metadata.image.StorageReport;
@@ -13,16 +14,20 @@ import io.tidemark.partition.Replica;
 import io.tidemark.pipeline.LaneAgent;
 import io.tidemark.pipeline.context.ConductorProxy;
 import io.tidemark.pipeline.context.DiskShortage;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.agrona.concurrent.Agent;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +58,10 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     private volatile @Nullable Endpoint kafka;
     private volatile Supplier<StorageReport.Disk> disk = () -> StorageReport.Disk.UNKNOWN;
     private volatile Supplier<Optional<DiskShortage>> diskShortage = Optional::empty;
+
+    /** Each lane writes its own entry. */
+    private final Map<Integer, Map<UUID, SlowestGroup>> slowestGroups = new ConcurrentHashMap<>();
+
     /** Created by {@link #onStart}, because its transport must be opened on the agent's thread. */
     private @Nullable ControlPlane plane;
 
@@ -93,6 +102,18 @@ public final class ConductorAgent implements Agent, ConductorProxy {
     @Override
     public Optional<DiskShortage> diskShortage() {
         return diskShortage.get();
+    }
+
+    @Override
+    public void onSlowestGroups(int lane, Map<UUID, SlowestGroup> groups) {
+        slowestGroups.put(lane, groups);
+    }
+
+    /** Returns the group that holds the most records in the partitions that one of the lanes leads. Thread-safe. */
+    public Optional<SlowestGroup> slowestGroup(UUID topicId) {
+        return slowestGroups.values().stream()
+                .flatMap(groups -> Stream.ofNullable(groups.get(topicId)))
+                .max(Comparator.comparingLong(SlowestGroup::records));
     }
 
     public int brokerId() {

@@ -415,6 +415,10 @@ public final class ConsumeService {
             replyOutOfRange(consume, requester, partition);
             return true;
         }
+        if (!partition.admitRead(consume.fetchOffset)) {
+            replyEmpty(consume, requester, partition, ErrorCode.NOT_LEADER);
+            return true;
+        }
         if (consume.fetchOffset < endFor(consume, partition, highWatermark) && !consume.cold.isLoading()) {
             boolean hadLoad = consume.cold.hasStarted();
             if (replyData(consume, requester, partition, highWatermark)) {
@@ -436,20 +440,8 @@ public final class ConsumeService {
         return consume.readsCommitted ? partition.stableOffset(highWatermark) : highWatermark;
     }
 
-    /**
-     * Detects a consumer that has read records this leader lacks, as after an unclean election (KIP-320). Consumers
-     * that have already read from the current epoch skip the lookup.
-     *
-     * @return the last common epoch and its end in this log, or null if no divergence can be detected
-     */
     private static @Nullable EpochEnd findDivergence(ParkedConsume consume, ServedPartition partition) {
-        int epoch = consume.lastFetchedEpoch;
-        if (epoch < 0 || epoch >= partition.leaderEpoch()) {
-            return null;
-        }
-        EpochEnd end = partition.log.replica().endOffsetForEpoch(epoch);
-        boolean isUnknown = end.epoch() != epoch && end.epoch() != Log.NO_EPOCH;
-        return isUnknown || end.endOffset() < consume.fetchOffset ? end : null;
+        return partition.findDivergence(consume.fetchOffset, consume.lastFetchedEpoch);
     }
 
     private static ErrorCode checkEpoch(

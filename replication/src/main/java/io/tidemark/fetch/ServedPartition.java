@@ -2,7 +2,9 @@ package io.tidemark.fetch;
 
 import io.tidemark.log.Log;
 import io.tidemark.log.LogSlice;
+import io.tidemark.log.replica.shared.EpochEnd;
 import io.tidemark.metrics.internal.Traffic;
+import io.tidemark.partition.ConsumedDeletion;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
@@ -43,6 +45,13 @@ public final class ServedPartition {
 
     private long tailNs;
     private Traffic traffic = new Traffic();
+
+    /** Null unless this broker leads, and the topic deletes consumed records. */
+    private @Nullable ConsumedDeletion consumed;
+
+    /** The end of the consumed records that maintenance is about to delete. */
+    private long hiddenBelow;
+
     private volatile FollowerOffsets followers = new FollowerOffsets(0);
     // The partition's place and time in ParkedPartitions.
     int parkedIndex = ParkedPartitions.ABSENT;
@@ -71,11 +80,13 @@ public final class ServedPartition {
         followed = null;
         tailOffset = Long.MAX_VALUE;
         followers = new FollowerOffsets(newLeader.epochStartOffset());
+        consumed = null;
         leaderEpoch = epoch;
     }
 
     /** Stops serving and records the current epoch, or -1 if it is unknown. */
     public void resign(int epoch) {
+        consumed = null;
         leader = null;
         followed = null;
         leaderEpoch = epoch;
@@ -84,6 +95,7 @@ public final class ServedPartition {
     /** Lets consumers read from this broker as a follower, until the next change of role. */
     public void follow(FollowedPartition source) {
         followed = source;
+        hiddenBelow = 0;
     }
 
     /** Notes that a fetch between this replica and another one has succeeded, in either role. */
@@ -117,10 +129,47 @@ public final class ServedPartition {
         return log.replica().retention().partitionStartOffset();
     }
 
-    /** A follower hides what its leader has deleted. */
-    long logStartForClients() {
+    /** A follower hides what its leader has deleted, and a leader what it has decided to delete (R43). */
+    public long logStartForClients() {
         return Math.max(
-                log.logStartOffset(), followed == null ? 0 : followed.reads().leaderLogStartOffset());
+                log.logStartOffset(),
+                followed == null ? hiddenBelow : followed.reads().leaderLogStartOffset());
+    }
+
+    /** Hides the records at once, because a new group could otherwise start at one of them before they go. */
+    public void deleteConsumed(long belowOffset) {
+        log.replica().scheduleDeleteBefore(belowOffset);
+        hiddenBelow = Math.max(hiddenBelow, belowOffset);
+    }
+
+    public long hiddenBelow() {
+        return hiddenBelow;
+    }
+
+    /** Reports the clients' reads until the next change of role, or until this is called with null. */
+    public void reportReadsTo(@Nullable ConsumedDeletion deletion) {
+        consumed = deletion;
+    }
+
+    /** See {@link ConsumedDeletion#admitRead}. */
+    public boolean admitRead(long offset) {
+        return consumed == null || consumed.admitRead(offset);
+    }
+
+    /**
+     * Detects a reader that has read records this replica lacks, as after an unclean election (KIP-320). One that has
+     * already read from the current epoch needs no lookup.
+     *
+     * @param epoch that of the record before the position, or -1
+     * @return the last common epoch and its end in this log, or null if no divergence can be detected
+     */
+    public @Nullable EpochEnd findDivergence(long position, int epoch) {
+        if (epoch < 0 || epoch >= leaderEpoch) {
+            return null;
+        }
+        EpochEnd end = log.replica().endOffsetForEpoch(epoch);
+        boolean isUnknown = end.epoch() != epoch && end.epoch() != Log.NO_EPOCH;
+        return isUnknown || end.endOffset() < position ? end : null;
     }
 
     /** Returns the high watermark that replies may report, or -1. */

@@ -8,6 +8,7 @@ import io.tidemark.fetch.LoadScheduler;
 import io.tidemark.fetch.PartitionMap;
 import io.tidemark.fetch.ServedPartition;
 import io.tidemark.log.TransactionMarker;
+import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.pipeline.append.AppendStage;
 import io.tidemark.pipeline.append.FullLogs;
@@ -18,6 +19,7 @@ import io.tidemark.pipeline.context.LaneConfig;
 import io.tidemark.pipeline.context.LaneContext;
 import io.tidemark.pipeline.context.LaneFaults;
 import io.tidemark.pipeline.context.LaneService;
+import io.tidemark.pipeline.context.LedReplica;
 import io.tidemark.pipeline.event.EventType;
 import io.tidemark.pipeline.event.ReplicationEvent;
 import io.tidemark.pipeline.progress.OffsetLookup;
@@ -80,6 +82,7 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
     final LoadScheduler loads;
     final LaneFaults faults;
     final BarrierService barriers;
+    final FetchService fetches;
 
     private final LaneContext context;
     private final LaneRing ring;
@@ -97,7 +100,6 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
     private final ProgressStage progress;
     private final CompletionStage completion;
     private final Rejections rejections;
-    private final FetchService fetches;
     private final ConsumeService consumes;
     private final FollowerFetcher fetcher;
     private final LaneService service;
@@ -146,10 +148,18 @@ final class Lane implements LaneStatus, OffsetLookup.Requests {
                 faults);
         completion = new CompletionStage(connections::find, context, barriers::confirm);
         rejections = new Rejections(completion, consumes);
-        service = context.service().create(context, transport, this::nowNs);
+        service = context.service().create(context, transport, this::nowNs, this::led);
         producerTimers = new ProducerTimers(partitions, service, nowNs());
         handshakes = new Handshakes(this, context, partitions, fetches);
         dispatcher = new RequestDispatcher(this, context, partitions, handshakes, barriers, service, loads);
+    }
+
+    private @Nullable LedReplica led(PartitionId id) {
+        LanePartition partition = partitions.get(id);
+        PartitionLeader leader = partition == null ? null : partition.progress.leader();
+        return partition == null || leader == null
+                ? null
+                : new LaneLedReplica(this, partition, leader, context.lease(), faults);
     }
 
     InetSocketAddress listen() {

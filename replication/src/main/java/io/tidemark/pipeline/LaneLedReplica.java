@@ -7,6 +7,8 @@ import io.tidemark.log.CorruptLogException;
 import io.tidemark.log.LogSlice;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.replica.ReplicaRetention;
+import io.tidemark.partition.ConsumedDeletion;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionLeader;
 import io.tidemark.partition.PartitionState;
@@ -28,6 +30,9 @@ record LaneLedReplica(
         implements LedReplica {
     /** {@code Log.forEachBatch} looks this far ahead. */
     private static final int WALK_BYTES = 1 << 20;
+
+    /** Bounds the lane's time for one call. The next call continues once these segments are deleted. */
+    private static final int AGED_SEGMENTS_MAX = 256;
 
     LaneLedReplica(Lane lane, LanePartition partition, PartitionLeader leader, LeaseRule lease, LaneFaults faults) {
         this(lane, partition, leader, lease, faults, new ColdRead());
@@ -93,6 +98,56 @@ record LaneLedReplica(
     @Override
     public long highWatermark() {
         return partition.progress.highWatermark();
+    }
+
+    @Override
+    public long partitionStartOffset() {
+        return partition.served.partitionStartOffset();
+    }
+
+    @Override
+    public long startOffset() {
+        return Math.max(partitionStartOffset(), partition.served.hiddenBelow());
+    }
+
+    @Override
+    public long stableOffset() {
+        return partition.served.stableOffset(highWatermark());
+    }
+
+    @Override
+    public long agedBelow(long ageMs) {
+        long offset = 0;
+        for (int i = 0; i < AGED_SEGMENTS_MAX && offset < logEndOffset(); i++) {
+            ReplicaRetention.Ages segment = partition.log.replica().retention().agesAt(offset);
+            if (segment.lastAgeMs() < ageMs) {
+                break;
+            }
+            offset = segment.toOffset();
+        }
+        return offset;
+    }
+
+    @Override
+    public boolean hasRecordsBefore(long offset, int epoch) {
+        return offset <= logEndOffset()
+                && epoch <= leaderEpoch()
+                && partition.served.findDivergence(offset, epoch) == null;
+    }
+
+    @Override
+    public void reportReadsTo(@Nullable ConsumedDeletion deletion) {
+        partition.served.reportReadsTo(deletion);
+    }
+
+    @Override
+    public void deleteConsumed(long belowOffset) {
+        partition.served.deleteConsumed(belowOffset);
+    }
+
+    @Override
+    public void sendStartOffset() {
+        lane.fetches.onOffsetUpdate(partition.served);
     }
 
     @Override

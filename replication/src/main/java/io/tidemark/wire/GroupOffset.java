@@ -1,5 +1,6 @@
 package io.tidemark.wire;
 
+import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.jetbrains.annotations.ApiStatus;
 
@@ -34,9 +35,24 @@ public record GroupOffset(
         this(topic, topicId, partition, offset, leaderEpoch, metadata, UNCHECKED);
     }
 
-    /** Names a partition of a transaction. */
+    /** Names a partition without an offset, such as one of a transaction. */
     public static GroupOffset ofPartition(String topic, UUID topicId, int partition) {
         return new GroupOffset(topic, topicId, partition, -1, -1, "");
+    }
+
+    /** Says under an invented id that the group waits for a topic which does not exist yet. */
+    public static GroupOffset ofMissingTopic(String topic) {
+        return ofPartition(topic, UUID.nameUUIDFromBytes(topic.getBytes(StandardCharsets.UTF_8)), 0);
+    }
+
+    /** Returns whether this comes from {@link #ofMissingTopic}. */
+    public boolean isMissingTopic() {
+        return offset < 0 && topicId.equals(ofMissingTopic(topic).topicId);
+    }
+
+    /** Returns whether this says only that the group has subscribed to an existing topic. */
+    public boolean isSubscription() {
+        return offset == -1 && partition == 0 && !isMissingTopic();
     }
 
     /** Replaces the offsets of a topic that the caller may not see, so that a consumer does not reset its position. */

@@ -135,6 +135,17 @@ public record GroupReply(
         return groups.get(0);
     }
 
+    /** Returns the topics that the members of a described group subscribe to. */
+    public List<String> subscribedTopics() {
+        if (!group().protocolType().equals(ConsumerProtocol.TYPE)) {
+            return List.of();
+        }
+        return members.stream()
+                .flatMap(member -> ConsumerProtocol.decodeSubscription(member.subscription).stream())
+                .distinct()
+                .toList();
+    }
+
     /** Returns the result of a successful Sync, which is empty if the leader assigned nothing to the member. */
     public byte[] assignment() {
         return members.get(0).assignment();

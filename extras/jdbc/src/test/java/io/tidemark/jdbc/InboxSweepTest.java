@@ -5,16 +5,21 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Listener;
 import io.tidemark.client.NewTopic;
+import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OutboxId;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ResendOptions;
+import io.tidemark.log.TopicPartition;
+import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -106,6 +111,34 @@ class InboxSweepTest extends DatabaseCase {
         }
         assertEquals(6, rows());
         assertEquals(List.of(true, true, false, false, false, false), apply(all));
+    }
+
+    @Test
+    void shouldForgetWhatTheTopicHasDeletedAsConsumed() throws SQLException {
+        store(topic.record("k", "consumed"), topic.record("k", "unread"));
+        List<ConsumedRecord> all = records(name);
+        apply(all);
+        client.admin().alterTopic(name, Map.of("retention.consumed.ms", "0"));
+        client.admin().alterConsumerGroupOffsets(name, Map.of(new TopicPartition(name, 0), new OffsetAndMetadata(1)));
+        TestDeadline.await(
+                "the deletion",
+                () -> Objects.equals(
+                        client.admin()
+                                .topicUsage(List.of(name))
+                                .get(0)
+                                .partitions()
+                                .get(0)
+                                .startOffset(),
+                        1L));
+
+        pass(15);
+        // A row can share its bit with a record by chance, and then goes in the second sweep.
+        for (int round = 0; round < 2; round++) {
+            sql("DELETE FROM tidemark_inbox WHERE partition < -1000");
+            sweep();
+        }
+
+        assertEquals(List.of(true, false), apply(all));
     }
 
     @Test

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
@@ -53,6 +54,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's consumer and admin client against the native coordinator. */
 @Tag("slow")
@@ -110,6 +113,54 @@ class ConsumerGroupsTest {
             assertEquals(
                     io.tidemark.client.NewTopic.Durability.FSYNCED,
                     partitions.get(GroupsTopic.partitionOf("g")).durability());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "consumer"})
+    void shouldKeepRecordsUntilEveryGroupHasCommittedThem(String protocol) throws Exception {
+        String topic = "consumed-" + protocol;
+        TopicPartition partition = new TopicPartition(topic, 0);
+        NewTopic created = new NewTopic(topic, 1, (short) 1).configs(Map.of("retention.consumed.ms", "0"));
+        admin.createTopics(List.of(created)).all().get();
+        try (var producer = cluster.client().producer()) {
+            IntStream.range(0, 10)
+                    .forEach(i -> producer.send(topic, 0, null, new byte[1]).join());
+        }
+        Map<String, Object> config = cluster.properties(
+                "group.id",
+                topic,
+                "group.protocol",
+                protocol,
+                "enable.auto.commit",
+                false,
+                "auto.offset.reset",
+                "earliest",
+                "fetch.max.wait.ms",
+                20);
+        try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of(topic));
+            await("a record", () -> !consumer.poll(POLL).isEmpty());
+        }
+        assertEquals(Map.of(), offsets(topic));
+        assertEquals(
+                10,
+                cluster.client().admin().consumerGroupLags().groups().stream()
+                        .filter(group -> group.groupId().equals(topic))
+                        .findAny()
+                        .orElseThrow()
+                        .lag());
+        admin.alterConsumerGroupOffsets(topic + "-fast", Map.of(partition, new OffsetAndMetadata(10)))
+                .all()
+                .get();
+
+        try (var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of(topic));
+            await("a record", () -> !consumer.poll(POLL).isEmpty());
+            consumer.commitSync(Map.of(partition, new OffsetAndMetadata(6)));
+            await(
+                    "the deletion",
+                    () -> consumer.beginningOffsets(List.of(partition)).equals(Map.of(partition, 6L)));
         }
     }
 

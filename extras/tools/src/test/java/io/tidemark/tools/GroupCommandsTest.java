@@ -90,6 +90,33 @@ final class GroupCommandsTest {
     }
 
     @Test
+    void shouldNameTheGroupThatHoldsTheMostRecords() {
+        succeed("topic alter jobs --config retention.consumed.ms=0");
+        assertLastLine("found no group of the topic, which keeps its records until one has consumed them");
+
+        succeed("consume --topic jobs --group slow --max 3");
+        String run = "group slow holds the most records of topic jobs; run its consumers";
+        assertLastLine(run);
+
+        OffsetAndMetadata end = new OffsetAndMetadata(5);
+        client.admin().alterConsumerGroupOffsets("fast", Map.of(FIRST, end, new TopicPartition("jobs", 1), end));
+        assertTrue(succeed("topic describe jobs --long --json")
+                .get(0)
+                .contains("\"slowestGroup\":\"slow\",\"slowestGroupLag\":7"));
+        assertLastLine(run + ". If it is no longer needed, stop it and delete its offsets with"
+                + " Admin.deleteConsumerGroupOffsets or `tidemark group delete slow --topic jobs`; its unread records"
+                + " are then deleted");
+
+        succeed("group delete slow --topic jobs");
+        assertLastLine("every group has consumed all records");
+    }
+
+    private void assertLastLine(String expected) {
+        List<String> lines = succeed("topic describe jobs --long");
+        assertEquals(expected, lines.get(lines.size() - 1));
+    }
+
+    @Test
     void shouldCommitNothingWhenTheOutputFails() {
         PrintStream closed = new PrintStream(OutputStream.nullOutputStream());
         closed.close();

@@ -35,7 +35,8 @@ public final class BrokerMetrics {
         this.config = config;
         this.brokerId = config.brokerId();
         this.agents = agents;
-        this.disk = new DiskSpace(brokerId, config.dataDirectory(), agents.store(), clock.nanoTime());
+        this.disk =
+                new DiskSpace(brokerId, config.dataDirectory(), agents.store(), agents.conductor(), clock.nanoTime());
         agents.maintenance().eachCycle(disk::onTime);
         agents.conductor().useDiskSpace(disk::current, disk::shortage);
     }

@@ -339,7 +339,8 @@ public record BrokerSetting<T>(
                     .between(ofMinutes(1), LogConfig.FOREVER)
                     .describedAs("How long a group without members or commits keeps its offsets. The time starts again"
                             + " when the group's coordinator restarts or moves. A coordinator that reaches its memory"
-                            + " limit also removes idle groups"));
+                            + " limit also removes idle groups. Neither applies to a group of a topic with"
+                            + " `retention.consumed.ms`"));
     public static final BrokerSetting<Duration> GROUP_INITIAL_REBALANCE_DELAY = duration(
             "groupInitialRebalanceDelay",
             GROUPS_AND_TRANSACTIONS

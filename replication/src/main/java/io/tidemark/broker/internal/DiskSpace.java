@@ -1,10 +1,13 @@
 package io.tidemark.broker.internal;
 
+import io.tidemark.conductor.ConductorAgent;
 import io.tidemark.log.CleanupPolicy;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.replica.StoreSpace;
 import io.tidemark.log.replica.shared.LargestTopic;
+import io.tidemark.metadata.SlowestGroup;
 import io.tidemark.metadata.image.StorageReport;
+import io.tidemark.metadata.image.TopicState;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
 import io.tidemark.pipeline.context.DiskShortage;
@@ -33,16 +36,18 @@ final class DiskSpace {
     private final int brokerId;
     private final File directory;
     private final LogStore store;
+    private final ConductorAgent conductor;
     private volatile StorageReport.Disk current = StorageReport.Disk.UNKNOWN;
     private volatile @Nullable DiskShortage shortage;
     private long readAtNs;
     private long warnAtNs;
     private boolean hasWarnedOfFull;
 
-    DiskSpace(int brokerId, Path directory, LogStore store, long nowNs) {
+    DiskSpace(int brokerId, Path directory, LogStore store, ConductorAgent conductor, long nowNs) {
         this.brokerId = brokerId;
         this.directory = directory.toFile();
         this.store = store;
+        this.conductor = conductor;
         this.warnAtNs = nowNs;
         read(nowNs);
     }
@@ -84,12 +89,28 @@ final class DiskSpace {
                 ? "deleting records cannot free enough, so free other space on the disk, enlarge it, or lower"
                         + " reserve.bytes"
                 : "free space on the disk or enlarge it";
+        Optional<TopicState> consumed = largest.flatMap(
+                        topic -> conductor.image().topic(topic.name()))
+                .filter(topic -> topic.config().deletesConsumed());
+        Optional<SlowestGroup> slowest = consumed.flatMap(topic -> conductor.slowestGroup(topic.topicId()));
         return new DiskShortage(
                 space.isFull(),
                 largest.map(LargestTopic::name).orElse(""),
-                figures + "; " + outside
+                slowest.map(SlowestGroup::group).orElse(""),
+                figures + "; "
+                        + consumed.map(topic -> groupAdvice(topic.name(), slowest) + ". Otherwise, ")
+                                .orElse("")
+                        + outside
                         + largest.map(topic -> ". To shrink the topic, " + remedy(topic))
                                 .orElse(""));
+    }
+
+    /** Only a leader samples the groups. */
+    private static String groupAdvice(String topic, Optional<SlowestGroup> slowest) {
+        return slowest.map(group -> group.advice(topic))
+                .orElse("the topic deletes only the records that have the age of its retention.consumed.ms, and that"
+                        + " its groups have committed; run its consumers, of which 'tidemark topic describe " + topic
+                        + " --long' names the slowest");
     }
 
     /** Names a call of {@code Admin} first, because the command line cannot reach a broker without a port. */

@@ -121,11 +121,12 @@ final class SampleReader {
         for (GroupOffset offset : description.offsets()) {
             if (offset.offset() >= 0) {
                 committed.put(new PartitionId(offset.topicId(), offset.partition()), offset.offset());
-                image.topic(offset.topicId()).ifPresent(topic -> topics.put(topic.name(), topic));
             }
+            image.topic(offset.topicId())
+                    .filter(topic -> offset.offset() >= 0 || topic.config().deletesConsumed())
+                    .ifPresent(topic -> topics.put(topic.name(), topic));
         }
-        ClusterReader.subscribedTopics(description)
-                .forEach(name -> image.topic(name).ifPresent(topic -> topics.put(name, topic)));
+        description.subscribedTopics().forEach(name -> image.topic(name).ifPresent(topic -> topics.put(name, topic)));
         Map<SampledOffsets.Partition, Long> offsets = new LinkedHashMap<>();
         for (TopicState topic : topics.values()) {
             for (int number = 0; number < topic.partitions(); number++) {

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -35,8 +36,17 @@ final class Group {
 
     private static final long WATCH_INTERVAL_MS = 1000;
 
-    /** What the groups of a coordinator share. */
-    record Context(GroupLog log, long initialDelayMs, Function<String, TopicShape> shapes, IncrementalPolicy policy) {}
+    /**
+     * What the groups of a coordinator share.
+     *
+     * @param onRemoval takes the last join of each member that is about to be removed
+     */
+    record Context(
+            GroupLog log,
+            long initialDelayMs,
+            Function<String, TopicShape> shapes,
+            IncrementalPolicy policy,
+            BiConsumer<Group, GroupRequest.Join> onRemoval) {}
 
     private enum State {
         EMPTY("Empty"),
@@ -478,6 +488,7 @@ final class Group {
     void removeIf(Predicate<Member> condition, long nowMs) {
         List<Member> removed = members.values().stream().filter(condition).toList();
         for (Member member : removed) {
+            context.onRemoval.accept(this, member.join);
             members.remove(member.id);
             member.complete(error(ErrorCode.UNKNOWN_MEMBER_ID, "memberId=" + member.id), nowMs);
         }

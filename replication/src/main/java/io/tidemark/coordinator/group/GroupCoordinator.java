@@ -1,5 +1,6 @@
 package io.tidemark.coordinator.group;
 
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
@@ -58,6 +59,7 @@ public final class GroupCoordinator {
     private final Group.Context context;
     private final GroupRoom room;
     private final PendingOffsets pending;
+    private final ConsumedTopics consumed;
     private long memberIds;
     private long scanAtMs = Long.MAX_VALUE;
     private long cleanupAtMs = Long.MAX_VALUE;
@@ -73,12 +75,19 @@ public final class GroupCoordinator {
             GroupSettings settings,
             GroupLog log,
             GroupEvents events,
-            Function<String, TopicShape> shapes) {
+            Function<String, TopicShape> shapes,
+            ConsumedTopics consumed) {
+        this.consumed = consumed;
         this.leaderEpoch = leaderEpoch;
         this.settings = settings;
         this.log = log;
         this.events = events;
-        context = new Group.Context(log, settings.initialDelayMs(), shapes, new IncrementalPolicy(settings.memory()));
+        context = new Group.Context(
+                log,
+                settings.initialDelayMs(),
+                shapes,
+                new IncrementalPolicy(settings.memory()),
+                this::storeSubscription);
         room = new GroupRoom(settings.memory(), events);
         pending = new PendingOffsets(settings.memory());
         rejectionsAtCleanup = settings.memory().otherRejections();
@@ -150,7 +159,7 @@ public final class GroupCoordinator {
 
     /** Returns an empty coordinator for the same epoch, which does not repeat the member ids of this one. */
     public GroupCoordinator successor() {
-        GroupCoordinator next = new GroupCoordinator(leaderEpoch, settings, log, events, context.shapes());
+        GroupCoordinator next = new GroupCoordinator(leaderEpoch, settings, log, events, context.shapes(), consumed);
         next.memberIds = memberIds;
         return next;
     }
@@ -176,10 +185,12 @@ public final class GroupCoordinator {
             reply.accept(full);
         } else if (request instanceof GroupRequest.Join join) {
             group.join(join, () -> newMemberId(join), reply, nowMs);
+            storeSubscription(group, join);
         } else if (request instanceof GroupRequest.Sync sync) {
             group.sync(sync, reply, nowMs);
         } else if (request instanceof GroupRequest.Reconcile reconcile) {
             group.reconcile(reconcile, reply, nowMs);
+            storeSubscription(group, reconcile.join());
         } else {
             reply.accept(execute(group, request, nowMs));
         }
@@ -193,6 +204,36 @@ public final class GroupCoordinator {
         if (!(hadMembers && request instanceof GroupRequest.Heartbeat)) {
             onChanged(group);
         }
+    }
+
+    /** Also called for a member that leaves, because the topic or its setting may be newer than the member's join. */
+    private void storeSubscription(Group group, GroupRequest.Join join) {
+        if (group.hasMembers()
+                && !join.protocols().isEmpty()
+                && join.protocolType().equals(ConsumerProtocol.TYPE)) {
+            Subscriptions.topicsOf(join).forEach(topic -> storeSubscription(group, topic));
+        }
+    }
+
+    /**
+     * Stores offset -1, which readers take for none, if nothing else would show that the group holds a topic's records
+     * (R43). Without it, a consumer that crashes before its first commit would lose them once its session has expired.
+     */
+    private void storeSubscription(Group group, String topic) {
+        UUID topicId = consumed.idOf(topic);
+        if (topicId == null || group.offsets.hasTopic(topicId::equals)) {
+            return;
+        }
+        GroupOffset none = GroupOffset.ofPartition(topic, topicId, 0);
+        // It would replace the offset of a transaction.
+        if (!pending.has(group.id, none)) {
+            writeOffsets(group, List.of(none), group.probation.isRunning());
+        }
+    }
+
+    /** Such a group is never removed. Even one that has read everything holds the records that are still to come. */
+    private boolean holdsRecords(Group group) {
+        return group.offsets.hasTopic(consumed::mayInclude);
     }
 
     private GroupReply execute(Group group, GroupRequest request, long nowMs) {
@@ -248,6 +289,7 @@ public final class GroupCoordinator {
                     ErrorCode.COORDINATOR_NOT_AVAILABLE,
                     GroupReply.FULL + ": group=" + group.id + "; retry, or raise group.memory.bytes");
         }
+        offsets.forEach(offset -> storeSubscription(group, offset.topic()));
         GroupLog.Result result = log.append(
                 entries(offsets.size(), i -> GroupRecords.offset(group.id, offsets.get(i))), commit.transaction());
         offsets.subList(0, result.appended())
@@ -367,8 +409,8 @@ public final class GroupCoordinator {
         if (!group.exists()) {
             return;
         }
-        if (!group.hasMembers()
-                && (group.offsets.isEmpty() || group.idle.underThisCoordinatorMs(nowMs) >= settings.retentionMs())) {
+        boolean hasExpired = group.idle.underThisCoordinatorMs(nowMs) >= settings.retentionMs() && !holdsRecords(group);
+        if (!group.hasMembers() && (group.offsets.isEmpty() || hasExpired)) {
             remove(group, nowMs, false);
         } else {
             deleteOffsets(group, group.offsets.ofDeletedTopics(topicExists));
@@ -458,6 +500,7 @@ public final class GroupCoordinator {
                 boolean isProvisional = group.probation.isRunning();
                 if (isIdle(group)
                         && !group.id.equals(forId)
+                        && !holdsRecords(group)
                         && group.idle.totalMs(nowMs) >= (isProvisional ? provisionalMs : IdleTime.ABANDONED_MS)
                         && (!isForFlood || (isFlood && (isProvisional || pattern.equals(ownPattern))))) {
                     (isFlood ? ofFloods : others).add(group);

@@ -90,6 +90,10 @@ final class GroupOffsets {
         return all;
     }
 
+    boolean hasTopic(Predicate<UUID> isWanted) {
+        return blocks.keySet().stream().anyMatch(key -> isWanted.test(key.topicId));
+    }
+
     boolean isEmpty() {
         return blocks.isEmpty();
     }

@@ -42,6 +42,10 @@ final class PendingOffsets {
         return byGroup.containsKey(group);
     }
 
+    boolean has(String group, GroupOffset offset) {
+        return byGroup.getOrDefault(group, Map.of()).containsKey(partitionOf(offset));
+    }
+
     boolean hasRoomFor(List<GroupOffset> offsets) {
         long needed = offsets.stream()
                 .mapToLong(offset -> new Pending(0, offset).bytes())

@@ -74,7 +74,8 @@ final class GroupPartition {
         this.log = log;
         this.warnings = shared.warnings();
         transactions = new PartitionTransactions(shared, replica, log, this::nowMs);
-        coordinator = new GroupCoordinator(replica.leaderEpoch(), settings, log, warnings, this::shapeOf);
+        coordinator = new GroupCoordinator(
+                replica.leaderEpoch(), settings, log, warnings, this::shapeOf, new ImageTopics(context.image()));
         long share = settings.memory().limitBytes() / MEMORY_PER_HELD_BYTE;
         heldBytesMax = Math.max(HELD_BYTES_MIN, Math.min(HELD_BYTES_MAX, share));
         loading = error(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, "the coordinator is loading its groups");

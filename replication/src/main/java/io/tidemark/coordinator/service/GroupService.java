@@ -38,6 +38,7 @@ public final class GroupService implements LaneService {
     private final LaneContext context;
     private final Shared shared;
     private final HangingTransactions hanging;
+    private final ConsumedRetention consumed;
     private final GroupBatchMemory batchMemory = new GroupBatchMemory();
     private final MessageReader reader = new MessageReader();
     private final MessageWriter writer = new MessageWriter();
@@ -51,22 +52,25 @@ public final class GroupService implements LaneService {
             GroupWarnings warnings,
             LeaderRequests requests) {}
 
-    private GroupService(Shared shared) {
+    private GroupService(Shared shared, LedReplicas replicas) {
         this.shared = shared;
         this.context = shared.context;
         this.hanging = new HangingTransactions(context, shared.requests);
+        this.consumed = new ConsumedRetention(shared, replicas);
     }
 
     /**
      * Returns a factory whose services share the settings and their memory. The lanes may be added to the list later.
      */
     public static LaneService.Factory factory(GroupSettings settings, List<? extends LocalLane> lanes) {
-        return (context, transport, clock) -> new GroupService(new Shared(
-                context,
-                settings,
-                clock,
-                new GroupWarnings(context.config().brokerId(), clock),
-                new LeaderRequests(context, transport, lanes, clock)));
+        return (context, transport, clock, replicas) -> new GroupService(
+                new Shared(
+                        context,
+                        settings,
+                        clock,
+                        new GroupWarnings(context.config().brokerId(), clock),
+                        new LeaderRequests(context, transport, lanes, clock)),
+                replicas);
     }
 
     @Override
@@ -225,6 +229,7 @@ public final class GroupService implements LaneService {
     @Override
     public int onTime(long nowNs) {
         int work = shared.requests.onTime(nowNs);
+        consumed.onTime(nowNs);
         for (int i = 0; i < led.size(); i++) {
             GroupPartition partition = led.get(i);
             if (partition.isLeading() && nowNs >= partition.deadlineNs()) {
@@ -237,7 +242,7 @@ public final class GroupService implements LaneService {
 
     @Override
     public long deadlineNs() {
-        long deadlineNs = shared.requests.deadlineNs();
+        long deadlineNs = Math.min(shared.requests.deadlineNs(), consumed.deadlineNs());
         for (int i = 0; i < led.size(); i++) {
             deadlineNs = Math.min(deadlineNs, led.get(i).deadlineNs());
         }

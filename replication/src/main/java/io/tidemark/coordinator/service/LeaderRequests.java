@@ -47,7 +47,7 @@ final class LeaderRequests {
     private static final int CORRELATION_ID_INDEX = MessageHeaderDecoder.ENCODED_LENGTH;
     private static final int CODE_INDEX = CORRELATION_ID_INDEX + Long.BYTES;
 
-    /** A request whose reply matters only by its code. */
+    /** A request to the leader of a partition. */
     interface Request {
         PartitionId partition();
 
@@ -55,6 +55,9 @@ final class LeaderRequests {
         boolean isWanted();
 
         void encode(MessageWriter writer, long correlationId);
+
+        /** Takes what is needed of the reply besides its code. The frame is valid only during the call. */
+        default void decode(Frame reply) {}
 
         /** Returns false to repeat the request. */
         boolean onReply(ErrorCode code);
@@ -271,6 +274,7 @@ final class LeaderRequests {
                 long id = buffer.getLong(frame.headerIndex() + CORRELATION_ID_INDEX, FrameDescriptor.BYTE_ORDER);
                 Call call = inFlight.get(id);
                 if (call != null) {
+                    call.request.decode(frame);
                     call.code =
                             ErrorCode.of(buffer.getShort(frame.headerIndex() + CODE_INDEX, FrameDescriptor.BYTE_ORDER));
                     replied.add(call);

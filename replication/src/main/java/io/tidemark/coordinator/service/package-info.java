@@ -4,7 +4,7 @@
  *
  * <p>Start with {@link io.tidemark.coordinator.service.GroupService}. The packages {@code group} and
  * {@code transaction} decide. This one reads and appends their records, holds their replies until those
- * records are committed, and sends the transaction markers.
+ * records are committed, and sends the transaction markers. It also deletes the records that all groups have consumed.
  */
 @ApiStatus.Internal
 @NullMarked

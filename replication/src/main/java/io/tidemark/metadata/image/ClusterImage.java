@@ -30,6 +30,7 @@ public final class ClusterImage {
     private final NavigableMap<Integer, BrokerRegistration> brokers;
     private final NavigableMap<String, TopicState> topics;
     private final Map<UUID, TopicState> topicsById;
+    private final List<TopicState> consumedTopics;
     private final Map<UUID, List<Optional<VersionedState>>> partitions;
     /** For each topic that has gained partitions, its {@link #completePartitions} before the latest addition. */
     private final Map<UUID, Integer> earlierCounts;
@@ -46,6 +47,7 @@ public final class ClusterImage {
         brokers = builder.brokers;
         topics = builder.topics;
         topicsById = builder.topicsById;
+        consumedTopics = builder.consumedTopics;
         partitions = builder.partitions;
         earlierCounts = builder.earlierCounts;
         offlineReasons = builder.offlineReasons;
@@ -88,6 +90,11 @@ public final class ClusterImage {
     /** Returns the topics, ordered by name. */
     public Collection<TopicState> topics() {
         return topics.values();
+    }
+
+    /** Returns the topics that delete the records which their groups have consumed. */
+    public List<TopicState> consumedTopics() {
+        return consumedTopics;
     }
 
     public Optional<TopicState> topic(String name) {
@@ -164,6 +171,7 @@ public final class ClusterImage {
         private NavigableMap<Integer, BrokerRegistration> brokers = Collections.emptyNavigableMap();
         private NavigableMap<String, TopicState> topics = Collections.emptyNavigableMap();
         private Map<UUID, TopicState> topicsById = Map.of();
+        private List<TopicState> consumedTopics = List.of();
         private Map<UUID, List<Optional<VersionedState>>> partitions = Map.of();
         private final Map<UUID, Integer> earlierCounts = new HashMap<>();
         private final @Nullable ClusterImage base;
@@ -185,6 +193,7 @@ public final class ClusterImage {
             brokers = image.brokers;
             topics = image.topics;
             topicsById = image.topicsById;
+            consumedTopics = image.consumedTopics;
             partitions = image.partitions;
             earlierCounts.putAll(image.earlierCounts);
             base = image;
@@ -277,6 +286,9 @@ public final class ClusterImage {
                 topics = Collections.unmodifiableNavigableMap(changedTopics);
                 topicsById = new HashMap<>();
                 changedTopics.values().forEach(topic -> topicsById.put(topic.topicId(), topic));
+                consumedTopics = changedTopics.values().stream()
+                        .filter(topic -> topic.config().deletesConsumed())
+                        .toList();
                 newTopics = null;
             }
             Map<UUID, List<Optional<VersionedState>>> changedPartitions = newPartitions;

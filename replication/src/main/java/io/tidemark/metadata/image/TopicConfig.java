@@ -22,6 +22,7 @@ public final class TopicConfig {
     public static final long NO_LIMIT = -1;
     public static final String RETENTION_MS = "retention.ms";
     public static final String RETENTION_BYTES = "retention.bytes";
+    public static final String RETENTION_CONSUMED_MS = "retention.consumed.ms";
     public static final String UNCLEAN_ELECTION = "unclean.leader.election.enable";
     /** Which replicas of an FSYNCED partition must return after all have lost power. */
     public static final String RECOVERY_QUORUM = "recovery.quorum";
@@ -59,7 +60,7 @@ public final class TopicConfig {
     public static final List<List<String>> RETENTION_GROUPS = List.of(
             List.of(RETENTION_MS),
             List.of(RETENTION_BYTES),
-            List.of(CLEANUP_POLICY),
+            List.of(CLEANUP_POLICY, RETENTION_CONSUMED_MS),
             List.of(DELETE_RETENTION_MS),
             List.of(MIN_COMPACTION_LAG_MS, MAX_COMPACTION_LAG_MS));
 
@@ -118,16 +119,37 @@ public final class TopicConfig {
         }
         effective.replaceAll(TopicConfig::inEffect);
         effective.remove(UNCLEAN_ELECTION, "false");
+        requireDeletePolicy(effective);
         asSet = Collections.unmodifiableMap(valid);
         overrides = effective.equals(valid) ? asSet : Collections.unmodifiableMap(effective);
         inherited =
                 Set.copyOf(inheritedNames.stream().filter(valid::containsKey).toList());
     }
 
+    /** A later reader of a compacted topic or of a state machine's needs the records that all others have read. */
+    private static void requireDeletePolicy(Map<String, String> effective) {
+        String policy = effective.getOrDefault(CLEANUP_POLICY, DELETE);
+        if (deletesConsumed(effective) && !policy.equals(DELETE)) {
+            throw new IllegalArgumentException(RETENTION_CONSUMED_MS + " needs " + CLEANUP_POLICY + "=" + DELETE
+                    + ", because compacted topics and state machines need their consumed records; remove one of the"
+                    + " two settings: " + CLEANUP_POLICY + "=" + policy);
+        }
+    }
+
+    /** Returns whether a topic with these values in effect deletes the records that its groups have consumed. */
+    public static boolean deletesConsumed(Map<String, String> effective) {
+        String text = effective.get(RETENTION_CONSUMED_MS);
+        return text != null && !text.startsWith("-");
+    }
+
+    public boolean deletesConsumed() {
+        return deletesConsumed(overrides);
+    }
+
     /** Maps Kafka's range of a value to that which a log accepts. */
     private static String inEffect(String name, String text) {
         return switch (name) {
-            case RETENTION_MS, SEGMENT_MS, MAX_COMPACTION_LAG_MS -> limit(text, DURATION_MS_MAX);
+            case RETENTION_MS, RETENTION_CONSUMED_MS, SEGMENT_MS, MAX_COMPACTION_LAG_MS -> limit(text, DURATION_MS_MAX);
             case RETENTION_BYTES -> limit(text, Long.MAX_VALUE - 1);
             case DELETE_RETENTION_MS, MIN_COMPACTION_LAG_MS -> nearest(text, 0, DURATION_MS_MAX);
             case SEGMENT_BYTES -> nearest(text, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX);
@@ -265,10 +287,13 @@ public final class TopicConfig {
     }
 
     /**
-     * Returns 0 to 3 for the first of the releases 0.1 to 0.4 that could copy all of this configuration. An earlier one
-     * left out what it did not know, and such a copy may still be saved beside a log.
+     * Returns 0 to 3 for the first of the releases 0.1 to 0.4 that could copy all of this configuration, or 4 if 0.9
+     * could not. An earlier one left out what it did not know, and such a copy may still be saved beside a log.
      */
     int formatVersion() {
+        if (asSet.containsKey(RETENTION_CONSUMED_MS)) {
+            return 4;
+        }
         if (asSet.containsKey(RECOVERY_QUORUM)) {
             return 3;
         }

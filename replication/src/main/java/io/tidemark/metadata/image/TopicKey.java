@@ -66,6 +66,10 @@ public final class TopicKey {
                     .describedAs(
                             "The oldest segment of a partition is deleted if the others still have this many bytes;"
                                     + " negative for no limit"),
+            whole(TopicConfig.RETENTION_CONSUMED_MS, -1)
+                    .withDefault(TopicConfig.NO_LIMIT)
+                    .describedAs("Records of this age are deleted once every group of the topic has committed them;"
+                            + " -1 turns that off. Needs `cleanup.policy=delete`"),
             whole(TopicConfig.DELETE_RETENTION_MS, 0)
                     .withDefault(LogSetting.TOMBSTONE_RETENTION.defaultValue())
                     .describedAs("Minimum time for which compaction keeps a tombstone"),

@@ -39,22 +39,24 @@ final class FullDiskErrors {
     private String advice(ReplicationEvent event, LanePartition partition) {
         return context.conductor()
                 .diskShortage()
-                .filter(shortage -> maySee(event, partition, shortage.largestTopic()))
+                .filter(shortage -> maySee(event, partition, shortage))
                 .map(DiskShortage::advice)
                 .orElse(DiskShortage.GENERAL_ADVICE);
     }
 
-    private boolean maySee(ReplicationEvent event, LanePartition partition, String topic) {
-        if (topic.isEmpty()
-                || topic.equals(partition.log.partition().topic())
-                || !context.security().access().hasAuthorizer()) {
+    private boolean maySee(ReplicationEvent event, LanePartition partition, DiskShortage shortage) {
+        String topic = shortage.largestTopic();
+        return (topic.equals(partition.log.partition().topic()) || maySee(event, ResourceType.TOPIC, topic))
+                && maySee(event, ResourceType.GROUP, shortage.group());
+    }
+
+    private boolean maySee(ReplicationEvent event, ResourceType type, String name) {
+        if (name.isEmpty() || !context.security().access().hasAuthorizer()) {
             return true;
         }
         InboundConnection source = event.source();
         Caller caller = source == null ? null : source.caller();
         // The Kafka port and the coordinators write for principals that the lane does not know.
-        return caller == null
-                ? event.produce.origin() == AppendOrigin.CLIENT
-                : caller.maySee(ResourceType.TOPIC, topic);
+        return caller == null ? event.produce.origin() == AppendOrigin.CLIENT : caller.maySee(type, name);
     }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.pipeline.context;
 
+import io.tidemark.metadata.SlowestGroup;
 import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
@@ -8,6 +9,7 @@ import io.tidemark.pipeline.ring.LaneProxy;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 
 /** Sends commands to the conductor. Thread-safe and non-blocking; results arrive through {@link LaneProxy}. */
 public interface ConductorProxy {
@@ -45,6 +47,9 @@ public interface ConductorProxy {
     default Optional<DiskShortage> diskShortage() {
         return Optional.empty();
     }
+
+    /** Replaces what a lane knows of the groups that hold records, by topic id. Ownership of the map passes. */
+    default void onSlowestGroups(int lane, Map<UUID, SlowestGroup> groups) {}
 
     /** Reports that a local replica is offline until its log is recovered. */
     void partitionFailed(PartitionId id, Throwable cause);

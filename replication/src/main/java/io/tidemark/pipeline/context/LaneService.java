@@ -7,6 +7,7 @@ import io.tidemark.pipeline.connection.ServiceClient;
 import io.tidemark.transport.Frame;
 import io.tidemark.transport.Transport;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A feature that keeps its state in replicated partitions and runs on the lane that leads them. The lane calls it on
@@ -16,7 +17,15 @@ public interface LaneService {
     /** Creates one lane's service. The clock returns the time of the lane's current duty cycle. */
     @FunctionalInterface
     public interface Factory {
-        LaneService create(LaneContext context, Transport transport, LongSupplier nowNs);
+        LaneService create(LaneContext context, Transport transport, LongSupplier nowNs, LedReplicas replicas);
+    }
+
+    /** Spares a service from holding the replicas that it may never need. */
+    @FunctionalInterface
+    public interface LedReplicas {
+        /** Returns null unless the lane leads the partition. */
+        @Nullable
+        LedReplica find(PartitionId id);
     }
 
     /** Returns the type of its requests. If an authorizer is set, {@code RequestAuthorization} needs a rule for it. */

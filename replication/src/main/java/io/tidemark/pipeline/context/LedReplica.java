@@ -3,6 +3,7 @@ package io.tidemark.pipeline.context;
 import io.tidemark.log.BatchHandler;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.partition.ConsumedDeletion;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.wire.ErrorCode;
@@ -45,6 +46,30 @@ public interface LedReplica {
     long logEndOffset();
 
     long highWatermark();
+
+    /** Returns the offset below which every replica may delete (R36). */
+    long partitionStartOffset();
+
+    /** Returns the partition start, or the higher offset below which this leader has begun to delete. */
+    long startOffset();
+
+    /** Returns the last stable offset. */
+    long stableOffset();
+
+    /** Returns the end of the oldest segments whose records all have an age, or 0. */
+    long agedBelow(long ageMs);
+
+    /** Returns whether the log has the records before a reader's position. The epoch is that of the last, or -1. */
+    boolean hasRecordsBefore(long offset, int epoch);
+
+    /** Reports the clients' reads while this replica leads. Null ends that. */
+    void reportReadsTo(@Nullable ConsumedDeletion deletion);
+
+    /** Starts to delete the records below an offset, which must not exceed {@link #stableOffset}. */
+    void deleteConsumed(long belowOffset);
+
+    /** Tells the followers of the partition start, which maintenance raises some time after a deletion. */
+    void sendStartOffset();
 
     /** Returns NONE if a batch of the transaction may be appended now. */
     ErrorCode admit(TransactionRef transaction);

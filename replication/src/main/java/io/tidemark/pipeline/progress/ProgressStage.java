@@ -27,6 +27,7 @@ import io.tidemark.pipeline.state.PartitionGauge;
 import io.tidemark.pipeline.state.PartitionRole;
 import io.tidemark.pipeline.state.ProgressState;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.Schema;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -235,7 +236,7 @@ public final class ProgressStage {
         int epoch = partition.progress.leaderEpoch();
         int requested = event.offsets.leaderEpoch();
         // Read before the check for an eviction, which could otherwise raise it in between.
-        long logStartOffset = partition.log.logStartOffset();
+        long logStartOffset = partition.served.logStartForClients();
         if (requested != ANY_EPOCH && requested > epoch) {
             event.fail(ErrorCode.UNKNOWN_EPOCH, null);
         } else if (leader == null) {
@@ -243,7 +244,10 @@ public final class ProgressStage {
         } else if (requested != ANY_EPOCH && requested < epoch) {
             event.fail(ErrorCode.STALE_EPOCH, null);
         } else if (leader.endOffsetForClients() == PartitionLeader.NO_OFFSET
-                || EvictedRecords.mayYield(partition.served)) {
+                || EvictedRecords.mayYield(partition.served)
+                // Only monitoring asks for the replica lag.
+                || (event.offsets.findTimestamp() != Schema.FIND_REPLICA_LAG
+                        && !partition.served.admitRead(logStartOffset))) {
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);
         } else {
             event.offsetsResult.accepted(logStartOffset, leader.endOffsetForClients(), epoch);

@@ -105,7 +105,7 @@ final class TimeLookup extends Load implements OffsetsRequest.Search {
     @Override
     public void complete(ReplicationEvent event) {
         Throwable failure = failure();
-        boolean isDeleted = found.offset() >= 0 && found.offset() < partition.log.logStartOffset();
+        boolean isDeleted = found.offset() >= 0 && found.offset() < partition.served.logStartForClients();
         if (isDeleted || failure instanceof OffsetOutOfRangeException) {
             // Retention deleted the record meanwhile; the client retries.
             event.fail(ErrorCode.OFFSET_NOT_AVAILABLE, null);

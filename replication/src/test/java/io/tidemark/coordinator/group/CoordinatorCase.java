@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /** A coordinator with a log in memory and a manual clock. */
 abstract class CoordinatorCase {
@@ -41,6 +42,7 @@ abstract class CoordinatorCase {
         }
     };
     final Map<String, Integer> partitionCounts = new HashMap<>();
+    final Map<String, UUID> consumedTopics = new HashMap<>();
     GroupSettings settings = GroupFixtures.settings(Long.MAX_VALUE, 0, 8 << 20);
     int topicIdHash;
     boolean appendsFail;
@@ -66,7 +68,18 @@ abstract class CoordinatorCase {
                     return new GroupLog.Result(entries.size(), GroupReply.OK);
                 },
                 events,
-                topic -> new TopicShape(topicIdHash, partitionCounts.getOrDefault(topic, 0)));
+                topic -> new TopicShape(topicIdHash, partitionCounts.getOrDefault(topic, 0)),
+                new ConsumedTopics() {
+                    @Override
+                    public @Nullable UUID idOf(String name) {
+                        return consumedTopics.get(name);
+                    }
+
+                    @Override
+                    public boolean mayInclude(UUID topicId) {
+                        return consumedTopics.containsValue(topicId);
+                    }
+                });
         log.forEach(entry -> assertTrue(next.replay(entry)));
         next.start(nowMs);
         return next;

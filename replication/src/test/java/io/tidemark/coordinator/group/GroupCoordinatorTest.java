@@ -14,6 +14,7 @@ import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
+import io.tidemark.wire.TransactionRef;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -272,6 +273,57 @@ class GroupCoordinatorTest extends CoordinatorCase {
         assertEquals(List.of(1L), committed());
         advance(HOUR_MS);
         assertEquals(List.of(), committed());
+    }
+
+    @Test
+    void shouldRemoveNoGroupThatHoldsRecords() {
+        settings = GroupFixtures.settings(2 * HOUR_MS, 0, 1 << 20);
+        coordinator = load();
+        consumedTopics.put("t", TOPIC_ID);
+        ok(commit(Membership.NONE, 1));
+
+        advance(IdleTime.ABANDONED_MS);
+        settings.memory().onRejected(false);
+        advance(HOUR_MS);
+        assertEquals(List.of(1L), committed());
+
+        consumedTopics.clear();
+        advance(HOUR_MS);
+        assertEquals(List.of("g"), removed);
+    }
+
+    @Test
+    void shouldStoreThatAGroupWithoutACommitHoldsRecords() {
+        Membership early = stable("");
+        assertEquals(List.of(), committed());
+        consumedTopics.put("t", TOPIC_ID);
+        ok(new GroupRequest.Leave("g", early.memberId(), ""));
+        advance(HOUR_MS);
+        coordinator = load();
+        assertEquals(List.of(-1L), committed());
+
+        ok(new GroupRequest.Delete("g"));
+        Membership member = stable("");
+        assertEquals(List.of(-1L), committed());
+        ok(commit(member, 5));
+        ok(new GroupRequest.Leave("g", member.memberId(), ""));
+        assertEquals(List.of(5L), committed());
+    }
+
+    @Test
+    void shouldHoldRecordsFromAGroupsFirstTransactionOn() {
+        consumedTopics.put("t", TOPIC_ID);
+        var transaction = new TransactionRef(7, (short) 0, 1);
+        var commit = new GroupRequest.Commit(
+                "g", Membership.NONE, commit(Membership.NONE, 5).offsets(), transaction);
+
+        ok(commit);
+        assertEquals(List.of(-1L), committed());
+        coordinator.onMarker(7, false, nowMs);
+        assertEquals(List.of(-1L), committed());
+        ok(commit);
+        coordinator.onMarker(7, true, nowMs);
+        assertEquals(List.of(5L), committed());
     }
 
     @Test

@@ -183,7 +183,8 @@ class IncrementalPolicyTest extends CoordinatorCase {
                 (entries, transaction) -> fail("nothing is appended"),
                 0,
                 topic -> TopicShape.UNKNOWN,
-                new IncrementalPolicy(settings.memory()));
+                new IncrementalPolicy(settings.memory()),
+                (group, join) -> fail("no member is removed"));
         Group stored = new Group("g", context);
         log.forEach(entry -> GroupRecords.apply(entry, id -> stored, new PendingOffsets(settings.memory())));
         assertTrue(stored.isIncremental());

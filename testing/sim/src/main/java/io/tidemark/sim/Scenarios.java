@@ -21,6 +21,7 @@ final class Scenarios {
             ClientScenarios.class,
             ConditionalScenarios.class,
             CompactionScenarios.class,
+            ConsumedScenarios.class,
             ControlScenarios.class,
             CorruptionScenarios.class,
             DiskScenarios.class,

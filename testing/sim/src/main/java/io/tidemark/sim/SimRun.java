@@ -160,6 +160,7 @@ final class SimRun {
         MachineWorkload machine = seed % 20 == 13 ? MachineWorkload.start(cluster, seed) : null;
         TransactionWorkload transactions = hasTransactions ? TransactionWorkload.start(cluster, seed) : null;
         RetentionWorkload retention = hasLimits ? RetentionWorkload.start(cluster, seed) : null;
+        ConsumedWorkload consumed = seed % 20 == 16 || seed % 20 == 19 ? ConsumedWorkload.start(cluster, seed) : null;
         nemesis.plan(faults);
         if (SlowDisks.areIn(seed)) {
             SlowDisks.vary(cluster, seed);
@@ -185,6 +186,9 @@ final class SimRun {
         }
         if (mixed != null) {
             mixed.finish();
+        }
+        if (consumed != null) {
+            consumed.finish();
         }
         checkQuiet(cluster);
         groups.finish();

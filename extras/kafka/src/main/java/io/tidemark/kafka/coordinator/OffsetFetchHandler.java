@@ -201,7 +201,7 @@ public final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestDa
 
     private List<TopicResult> all(List<GroupOffset> offsets) {
         List<TopicResult> topics = new ArrayList<>();
-        current(offsets, broker.image())
+        current(offsets.stream().filter(at -> !at.isSubscription()).toList(), broker.image())
                 .forEach((name, found) -> topics.add(new TopicResult(name, found.keySet(), found, Errors.NONE)));
         return topics;
     }

@@ -9,8 +9,11 @@ import java.util.Map;
  * error, because scripts parse their output.
  */
 final class RetentionNote {
-    static final List<String> KEYS =
-            List.of(TopicConfig.RETENTION_MS, TopicConfig.RETENTION_BYTES, TopicConfig.CLEANUP_POLICY);
+    static final List<String> KEYS = List.of(
+            TopicConfig.RETENTION_MS,
+            TopicConfig.RETENTION_BYTES,
+            TopicConfig.RETENTION_CONSUMED_MS,
+            TopicConfig.CLEANUP_POLICY);
 
     private static final List<Unit> TIMES =
             List.of(new Unit("d", 86_400_000), new Unit("h", 3_600_000), new Unit("min", 60_000), new Unit("s", 1000));
@@ -31,7 +34,16 @@ final class RetentionNote {
         String bytes = settings.get(TopicConfig.RETENTION_BYTES);
         return "retention: "
                 + (ms == null ? "the brokers' retention.ms (no limit by default)" : limit(ms, TIMES, "ms", "time"))
-                + (bytes == null ? "" : ", " + limit(bytes, SIZES, "bytes", "size") + " per partition");
+                + (bytes == null ? "" : ", " + limit(bytes, SIZES, "bytes", "size") + " per partition")
+                + consumed(settings);
+    }
+
+    private static String consumed(Map<String, String> settings) {
+        if (!TopicConfig.deletesConsumed(settings)) {
+            return "";
+        }
+        String ms = settings.getOrDefault(TopicConfig.RETENTION_CONSUMED_MS, "0");
+        return "; records that every group has committed go after " + limit(ms, TIMES, "ms", "time");
     }
 
     private static String limit(String setting, List<Unit> units, String smallestUnit, String quantity) {

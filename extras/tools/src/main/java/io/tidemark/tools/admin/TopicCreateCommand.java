@@ -15,7 +15,8 @@ import picocli.CommandLine.Parameters;
 /** {@code tidemark topic create}. */
 @Command(name = "create", description = "Creates a topic.")
 final class TopicCreateCommand extends ClientCommand implements Runnable {
-    static final String SETTINGS = "retention.ms, retention.bytes (-1 for no limit), cleanup.policy (delete, compact, "
+    static final String SETTINGS = "retention.ms, retention.bytes (-1 for no limit), retention.consumed.ms, "
+            + "cleanup.policy (delete, compact, "
             + "compact,delete or none), delete.retention.ms, min.cleanable.dirty.ratio, min.compaction.lag.ms, "
             + "max.compaction.lag.ms, segment.bytes, segment.ms, unclean.leader.election.enable (true or false), "
             + "recovery.quorum (all or majority), max.message.bytes, message.timestamp.type, flush.ms, "

@@ -6,6 +6,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicUsage;
 import io.tidemark.client.internal.admin.ClusterHealth;
 import io.tidemark.client.internal.admin.ClusterReport;
+import io.tidemark.metadata.SlowestGroup;
 import io.tidemark.metadata.image.GrowthScope;
 import io.tidemark.tools.cli.JsonText;
 import java.io.IOException;
@@ -75,6 +76,11 @@ final class TopicPrinter {
     }
 
     static void json(PrintStream out, TopicDescription topic, @Nullable TopicUsage usage) {
+        json(out, topic, usage, null);
+    }
+
+    static void json(
+            PrintStream out, TopicDescription topic, @Nullable TopicUsage usage, @Nullable SlowestGroup slowest) {
         JsonText.print(out, json -> {
             json.writeStartObject();
             json.writeStringField("name", topic.name());
@@ -103,6 +109,10 @@ final class TopicPrinter {
             json.writeBooleanField("growing", topic.isGrowing());
             if (usage != null) {
                 UsagePrinter.writeFields(json, usage);
+            }
+            if (slowest != null && slowest.records() > 0) {
+                json.writeStringField("slowestGroup", slowest.group());
+                json.writeNumberField("slowestGroupLag", slowest.records());
             }
             json.writeEndObject();
         });

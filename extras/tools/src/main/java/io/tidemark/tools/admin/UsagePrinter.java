@@ -5,6 +5,7 @@ import io.tidemark.client.BrokerUsage;
 import io.tidemark.client.PartitionUsage;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicUsage;
+import io.tidemark.metadata.SlowestGroup;
 import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.tools.cli.Cells;
 import io.tidemark.tools.cli.JsonText;
@@ -46,6 +47,14 @@ final class UsagePrinter {
         if (cleanupPolicy(usage.topic()).contains(TopicConfig.COMPACT)) {
             limits.add("compact");
         }
+        Map<String, String> settings = usage.topic().settings();
+        if (TopicConfig.deletesConsumed(settings)) {
+            long ageMs = Long.parseLong(settings.getOrDefault(TopicConfig.RETENTION_CONSUMED_MS, "0"));
+            limits.add(
+                    ageMs == 0
+                            ? "until consumed"
+                            : "until consumed and " + Cells.time(Duration.ofMillis(ageMs)) + " old");
+        }
         if (ms >= 0 && ms < Long.MAX_VALUE) {
             limits.add(Cells.time(Duration.ofMillis(ms)));
         }
@@ -55,6 +64,18 @@ final class UsagePrinter {
             limits.add(Cells.size(bytes) + " per partition");
         }
         return limits.toString();
+    }
+
+    /** Says what keeps the records of a topic with {@code retention.consumed.ms}. Null stands for unknown. */
+    static String slowestGroup(String topic, @Nullable SlowestGroup slowest) {
+        if (slowest == null) {
+            return "the slowest group is unknown, because a coordinator or a leader does not reply; nothing is deleted"
+                    + " without all coordinators, so check 'tidemark cluster describe'";
+        }
+        if (slowest.groups() == 0) {
+            return "found no group of the topic, which keeps its records until one has consumed them";
+        }
+        return slowest.records() == 0 ? "every group has consumed all records" : slowest.advice(topic);
     }
 
     private static String cleanupPolicy(TopicDescription topic) {

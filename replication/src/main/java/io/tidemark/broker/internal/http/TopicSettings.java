@@ -27,6 +27,7 @@ final class TopicSettings {
         defaults.put(TopicConfig.RECOVERY_QUORUM, TopicConfig.ALL);
         defaults.put(TopicConfig.RETENTION_MS, limit(log.retentionAge()));
         defaults.put(TopicConfig.RETENTION_BYTES, limit(log.retentionBytes()));
+        defaults.put(TopicConfig.RETENTION_CONSUMED_MS, limit(TopicConfig.NO_LIMIT));
         defaults.put(TopicConfig.SEGMENT_BYTES, limit(log.segmentBytes()));
         defaults.put(TopicConfig.SEGMENT_MS, limit(log.segmentAge()));
         defaults.put(TopicConfig.FLUSH_MS, limit(log.flushInterval()));

@@ -26,6 +26,7 @@ import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.client.internal.support.TopicNames;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.SlowestGroup;
 import io.tidemark.security.ResourceType;
 import io.tidemark.security.Right;
 import io.tidemark.wire.AdminCommand;
@@ -49,6 +50,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -468,6 +470,11 @@ public final class ClientAdmin implements Admin {
     public ConsumerGroupLags consumerGroupLags() {
         final MetadataReplyReader all = ask(Set.of(), 0);
         return new LagAdmin(reader(), all, all.topics()).read();
+    }
+
+    /** Returns the group with the most unread records of a topic, or null if that cannot be found out now. */
+    public @Nullable SlowestGroup slowestGroup(TopicDescription topic) {
+        return new LagAdmin(reader(), ask(Set.of(), 0), List.of(topic)).slowest();
     }
 
     public ClusterReader reader() {

@@ -8,7 +8,6 @@ import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.image.StorageReport;
-import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
@@ -114,17 +113,6 @@ public final class ClusterReader {
         }
         inFlight.forEach(context.agent()::await);
         return new Groups(silent.isEmpty(), unread.get());
-    }
-
-    /** Returns the topics that the members of a described group subscribe to. */
-    public static List<String> subscribedTopics(GroupReply description) {
-        if (!description.group().protocolType().equals(ConsumerProtocol.TYPE)) {
-            return List.of();
-        }
-        return description.members().stream()
-                .flatMap(member -> ConsumerProtocol.decodeSubscription(member.subscription()).stream())
-                .distinct()
-                .toList();
     }
 
     public <K> Progress<K> progress(Map<K, TopicPartition> partitions) {

@@ -5,6 +5,8 @@ import io.tidemark.client.ConsumerGroupLags;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.MetadataReplyReader;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.SlowestGroup;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
@@ -15,9 +17,12 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** One admin call for the lag of all groups. A group lags in every partition of each topic that it reads. */
 final class LagAdmin {
@@ -89,6 +94,25 @@ final class LagAdmin {
                 isComplete);
     }
 
+    /** Returns the slowest of the groups that read the topics, or null if a coordinator or a leader does not reply. */
+    @Nullable
+    SlowestGroup slowest() {
+        final ConsumerGroupLags lags = read();
+        final Set<String> readers = groups.stream()
+                .filter(group -> !group.committed.isEmpty())
+                .map(Group::id)
+                .collect(Collectors.toSet());
+        SlowestGroup slowest = SlowestGroup.NONE;
+        for (ConsumerGroupLags.Group group : lags.groups()) {
+            final Long lag = group.lag();
+            if (lag == null) {
+                return null;
+            }
+            slowest = readers.contains(group.groupId()) ? slowest.with(group.groupId(), lag) : slowest;
+        }
+        return lags.isComplete() ? slowest : null;
+    }
+
     /** Returns the partitions of the groups topic that have a leader, or all if the client may not see that topic. */
     private List<Integer> withCoordinator() {
         final ClusterDescription cluster = metadata.cluster();
@@ -112,9 +136,11 @@ final class LagAdmin {
                     && offset.offset() >= 0
                     && offset.partition() < topic.partitions().size()) {
                 offsetsIn(topic, committed)[offset.partition()] = offset.offset();
+            } else if (topic != null && TopicConfig.deletesConsumed(topic.settings())) {
+                offsetsIn(topic, committed);
             }
         }
-        for (String name : ClusterReader.subscribedTopics(reply)) {
+        for (String name : reply.subscribedTopics()) {
             final TopicDescription topic = byName.get(name);
             if (topic != null) {
                 offsetsIn(topic, committed);

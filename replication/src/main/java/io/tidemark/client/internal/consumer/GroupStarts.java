@@ -17,7 +17,6 @@ import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -105,7 +104,7 @@ final class GroupStarts {
 
     private void onOffsets(GroupReply reply) {
         for (GroupOffset offset : reply.offsets()) {
-            if (unchecked.contains(offset.topic())) {
+            if (unchecked.contains(offset.topic()) && !offset.isSubscription()) {
                 initial.replace(offset.topic(), ALL_NEW);
             }
         }
@@ -213,8 +212,7 @@ final class GroupStarts {
         markAtNs = Deadlines.after(nowNs, MARK_NS);
         final List<GroupOffset> marks = initial.keySet().stream()
                 .filter(topic -> existing(topic) == null)
-                .map(topic -> new GroupOffset(
-                        topic, UUID.nameUUIDFromBytes(topic.getBytes(StandardCharsets.UTF_8)), 0, -1, -1, ""))
+                .map(GroupOffset::ofMissingTopic)
                 .toList();
         if (!marks.isEmpty()) {
             requests.enqueueCommit(member, () -> CompletableFuture.completedFuture(marks), (reply, failure) -> {});
