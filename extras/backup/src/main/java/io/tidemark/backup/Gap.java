@@ -13,7 +13,10 @@ import io.tidemark.log.TopicPartition;
 public record Gap(TopicPartition partition, long fromOffset, long toOffset, Cause cause) {
     /** Why a backup lacks records. */
     public enum Cause {
-        /** Retention or an application deleted them before they were copied. They are below the partition's start. */
+        /**
+         * Retention or an application deleted them before they were copied. They are below the partition's start.
+         * What a topic with {@code retention.consumed.ms} deletes after its groups have committed it is no gap.
+         */
         DELETED_BEFORE_COPY,
         /** The cluster had already lost them, and a salvage had marked their offsets. */
         LOST_IN_CLUSTER,

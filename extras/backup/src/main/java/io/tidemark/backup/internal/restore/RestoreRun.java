@@ -40,11 +40,18 @@ public final class RestoreRun implements ChunkScan.Sink {
 
     /** With these, a topic accepts every record as it is, and deletes none. */
     private static final Map<String, String> WHILE_LOADING = Map.of(
-            "cleanup.policy", "none",
-            "max.message.bytes", Integer.toString(BatchSizeLimit.HIGHEST_BYTES),
-            "message.timestamp.type", "CreateTime",
-            "message.timestamp.before.max.ms", Long.toString(Long.MAX_VALUE),
-            "message.timestamp.after.max.ms", Long.toString(Long.MAX_VALUE));
+            "cleanup.policy",
+            "none",
+            "retention.consumed.ms",
+            "",
+            "max.message.bytes",
+            Integer.toString(BatchSizeLimit.HIGHEST_BYTES),
+            "message.timestamp.type",
+            "CreateTime",
+            "message.timestamp.before.max.ms",
+            Long.toString(Long.MAX_VALUE),
+            "message.timestamp.after.max.ms",
+            Long.toString(Long.MAX_VALUE));
 
     private final Admin admin;
     private final RestorePlan plan;
@@ -182,7 +189,11 @@ public final class RestoreRun implements ChunkScan.Sink {
             topic.replicationFactor(config.replicas());
         }
         topic.minIsr(Math.min(config.minIsr(), grows ? GROWN_REPLICAS : config.replicas()));
-        settings.forEach(topic::setting);
+        settings.forEach((key, value) -> {
+            if (!value.isEmpty()) {
+                topic.setting(key, value);
+            }
+        });
         try {
             return admin.createTopic(topic.build());
         } catch (TidemarkException e) {

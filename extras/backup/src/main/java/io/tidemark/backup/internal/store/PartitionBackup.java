@@ -76,6 +76,12 @@ public final class PartitionBackup {
     /** Why the partition is behind, or empty if it is not. */
     private String reasonBehind = "";
 
+    /** Whether the topic had {@code retention.consumed.ms} at the last cut. Not stored. */
+    private boolean deletesConsumed;
+
+    /** What such a topic has deleted before its copy, until {@link #explainDeletion} is called. Not stored. */
+    private @Nullable Gap unexplained;
+
     public PartitionBackup(TopicPartition name, UUID topicId, PartitionCopy copy, long completeMs) {
         this.name = name;
         this.topicId = topicId;
@@ -214,9 +220,38 @@ public final class PartitionBackup {
      */
     public void raiseStart(PartitionCopy of, long offset) {
         if (of.equals(copy) && (completeMs > 0 || wasComplete) && of.endOffset() < offset) {
-            addGap(of.endOffset(), offset, Gap.Cause.DELETED_BEFORE_COPY);
+            if (deletesConsumed) {
+                final long fromOffset = unexplained == null ? of.endOffset() : unexplained.fromOffset();
+                unexplained = new Gap(name, fromOffset, offset, Gap.Cause.DELETED_BEFORE_COPY);
+            } else {
+                addGap(of.endOffset(), offset, Gap.Cause.DELETED_BEFORE_COPY);
+            }
         }
         of.raiseStart(offset);
+    }
+
+    public boolean deletesConsumed() {
+        return deletesConsumed;
+    }
+
+    public void deletesConsumed(boolean isSet) {
+        deletesConsumed = isSet;
+    }
+
+    public boolean hasUnexplainedDeletion() {
+        return unexplained != null;
+    }
+
+    /**
+     * Reports the last deletion as a gap only if a group had not consumed its records, as with {@code retention.bytes}.
+     *
+     * @param consumedBelow the lowest offset of the groups, read after the deletion
+     */
+    public void explainDeletion(long consumedBelow) {
+        if (unexplained != null && consumedBelow < unexplained.toOffset()) {
+            addGap(Math.max(unexplained.fromOffset(), consumedBelow), unexplained.toOffset(), unexplained.cause());
+        }
+        unexplained = null;
     }
 
     /** Reports a gap. The point keeps the newest eight, so that its size is bounded. */

@@ -24,8 +24,17 @@ public final class TopicBackup {
         }
     }
 
-    /** A group's committed offset in one partition. */
-    public record Commit(String group, int partition, long offset, String metadata) {}
+    /** A group's committed offset in one partition, or -1 if it holds the topic's records without having one. */
+    public record Commit(String group, int partition, long offset, String metadata) {
+        /** Returns the lowest committed offset of a partition, or 0 if it has none. */
+        public static long lowest(List<Commit> commits, int partition) {
+            return commits.stream()
+                    .filter(commit -> commit.partition == partition && commit.offset >= 0)
+                    .mapToLong(Commit::offset)
+                    .min()
+                    .orElse(0);
+        }
+    }
 
     private final String name;
     private final UUID id;

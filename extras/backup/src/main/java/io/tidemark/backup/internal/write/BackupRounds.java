@@ -228,9 +228,7 @@ final class BackupRounds {
                 partition.markBroken(partition.copy(), PartitionBackup.RECORDS_LOST);
             }
             if (!partition.copy().isBroken()) {
-                // A restore then leaves out what the cluster has deleted. This start was read before the cut's ends, so
-                // whatever allowed the deletion, such as a snapshot, is below the cut.
-                partition.raiseStart(partition.copy(), end.before().start());
+                followStart(partition, to, end);
                 tasks.add(new Copier.Task(partition, partition.copy(), end.offset()));
             }
         });
@@ -250,6 +248,9 @@ final class BackupRounds {
             hasSeenTransactions |= copier.hasSeenTransactions();
             overtaken = copier.overtaken();
         }
+        // No group of this cut needs the records that all of them have consumed.
+        overtaken.removeIf(partition -> partition.deletesConsumed()
+                && partition.copy().startOffset() <= to.consumedBelow(partition).orElse(-1));
         // A return to older data directories restarts the brokers, and may have happened since the check above. The
         // pass may then have appended records of the other history, and must not count that copy as complete.
         if (leaders.lostConnections() != lostConnections) {
@@ -264,6 +265,24 @@ final class BackupRounds {
         // was the last, or if a waiting partition has not even reached this cut.
         overtaken.forEach(partition -> partition.markBehind("records were compacted or deleted during their copy"));
         return isReached && !overtaken.isEmpty() && !isLast;
+    }
+
+    /**
+     * Lets a restore leave out what the cluster has deleted. The start was read before the cut's ends, so whatever
+     * allowed the deletion, such as a snapshot, is below the cut.
+     *
+     * <p>Consumed records stay in the copy until the point has the offsets that released them. A group has gone from 20
+     * to 100, and the log starts there. While an open transaction keeps the point at the group's offset 20, a restore
+     * needs the records from 20 on. So {@link #apply} raises this start, unless the log has left the copy behind.
+     */
+    private static void followStart(PartitionBackup partition, ClusterCut of, ClusterCut.End end) {
+        if (!partition.deletesConsumed()
+                || partition.copy().endOffset() < end.before().start()) {
+            partition.raiseStart(partition.copy(), end.before().start());
+        }
+        if (partition.hasUnexplainedDeletion()) {
+            of.consumedBelow(partition).ifPresent(partition::explainDeletion);
+        }
     }
 
     /**
@@ -330,6 +349,11 @@ final class BackupRounds {
         }
         if (candidate.commits() != null) {
             point.onGroups(candidate.timeMs(), candidate.commits());
+            candidate.ends().forEach((partition, end) -> {
+                if (partition.deletesConsumed() && !partition.copy().isBroken()) {
+                    partition.raiseStart(partition.copy(), end.before().start());
+                }
+            });
         }
         return true;
     }
@@ -407,7 +431,8 @@ final class BackupRounds {
             copier.copy(tasks, passDeadline(deadlineNs), mustEnd);
             overtaken = copier.overtaken();
         }
-        tasks.removeIf(task -> task.copy().isBroken() || task.copy().endOffset() < task.toOffset());
+        tasks.removeIf(
+                task -> task.copy().isBroken() || task.copy().endOffset() < task.toOffset() || lacksUnconsumed(task));
         boolean hasReplaced = false;
         for (Copier.Task task : tasks) {
             // The old copy ends at 100, and has a key's value at 40. Compaction has since removed that value because of
@@ -423,5 +448,21 @@ final class BackupRounds {
             }
         }
         return hasReplaced || journal.endOffset() > journalEnd;
+    }
+
+    /** Returns whether the point's offsets of groups are held back, and only the old copy has their next records. */
+    private boolean lacksUnconsumed(Copier.Task renewal) {
+        final PartitionBackup partition = renewal.partition();
+        final TopicBackup topic = point.topic(partition.topicId());
+        if (topic == null
+                || !partition.deletesConsumed()
+                || partition.copy().isBroken()
+                || point.groupsBehind().findAny().isEmpty()) {
+            return false;
+        }
+        final long lowest =
+                TopicBackup.Commit.lowest(topic.commits(), partition.name().partition());
+        return lowest >= partition.copy().startOffset()
+                && lowest < renewal.copy().startOffset();
     }
 }

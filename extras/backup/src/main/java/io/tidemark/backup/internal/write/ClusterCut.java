@@ -8,6 +8,7 @@ import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,15 @@ record ClusterCut(
         @Nullable Map<UUID, List<TopicBackup.Commit>> commits,
         String groupsProblem,
         List<TopicPartition> unlisted) {
+    /** Returns the lowest offset of the groups in a partition, 0 if it has none, or empty if they could not be read. */
+    OptionalLong consumedBelow(PartitionBackup partition) {
+        final List<TopicBackup.Commit> ofTopic = commits == null ? null : commits.get(partition.topicId());
+        return ofTopic == null
+                ? OptionalLong.empty()
+                : OptionalLong.of(
+                        TopicBackup.Commit.lowest(ofTopic, partition.name().partition()));
+    }
+
     /**
      * The cut in one partition.
      *

@@ -15,6 +15,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.wire.GroupOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -140,6 +141,7 @@ final class Cuts {
                     .forEach(partition -> unlisted.add(partition.name()));
             for (PartitionDescription state : topic.partitions()) {
                 final PartitionBackup partition = known.partitions().get(state.partition());
+                partition.deletesConsumed(TopicConfig.deletesConsumed(topic.settings()));
                 if (state.isBelowMinIsr() && !cluster.isOffline(state)) {
                     belowMinIsr.add(partition.name());
                 }
@@ -172,6 +174,12 @@ final class Cuts {
         }
     }
 
+    /** Without its group, a restored topic would delete what the other groups have consumed. */
+    private boolean holdsRecords(GroupOffset at) {
+        final PartitionBackup partition = point.partition(at.topicId(), at.partition());
+        return partition != null && partition.deletesConsumed();
+    }
+
     private Map<UUID, List<TopicBackup.Commit>> readCommits() {
         final Map<UUID, List<TopicBackup.Commit>> byId = new HashMap<>();
         point.topics().forEach(topic -> byId.put(topic.id(), new ArrayList<>()));
@@ -196,7 +204,7 @@ final class Cuts {
                     if (at.partition() < 0) {
                         // The principal may not describe the topic, which keeps its former offsets.
                         byId.remove(at.topicId());
-                    } else if (commits != null && at.offset() >= 0) {
+                    } else if (commits != null && (at.offset() >= 0 || holdsRecords(at))) {
                         commits.add(new TopicBackup.Commit(group, at.partition(), at.offset(), at.metadata()));
                         bytes += COMMIT_BYTES + at.metadata().length();
                     }
