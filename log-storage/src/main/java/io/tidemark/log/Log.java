@@ -943,6 +943,9 @@ public final class Log implements AutoCloseable {
     void closeLog() {
         try {
             store.cycles().beforeClose(core);
+            if (positions != null) {
+                positions.beforeClose();
+            }
         } finally {
             try {
                 core.close();

@@ -10,7 +10,12 @@ public enum LogFeature {
     /** A log has held records or markers of a transaction. A directory never loses this feature. */
     TRANSACTIONS("0.4"),
     /** A log has an archive. The directory loses this feature when it is closed without such a log. */
-    ARCHIVE("0.4");
+    ARCHIVE("0.4"),
+    /**
+     * A log commits its positions so often that it overwrites them in place. The directory loses this feature when the
+     * log and the directory are closed, and through {@link StoreLife#prepareDowngrade}.
+     */
+    POSITION_SLOTS("0.10");
 
     private final String since;
 

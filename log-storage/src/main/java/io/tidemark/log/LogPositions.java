@@ -52,6 +52,8 @@ public final class LogPositions {
     private static final long WARNING_INTERVAL_MS = 60_000;
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,249}");
     private static final int NAMES_MAX = 10_000;
+    /** A run with fewer commits gains little from slots, and keeps the file that release 0.9 reads. */
+    private static final int ADVANCES_BEFORE_SLOTS = 16;
 
     private final OpenLog log;
     private final LogContext context;
@@ -74,6 +76,12 @@ public final class LogPositions {
     /** Whether this run has stored that the positions are this log's. */
     private boolean isClaimed;
 
+    /** The commits that have raised a position, since the open or since the slots failed. */
+    private long advances;
+    /** Whether the file may have slots. */
+    private boolean mayHaveSlots;
+
+    private boolean isClosing;
     private long nextWarningMs = Long.MIN_VALUE;
 
     LogPositions(LogOwners owners, OpenLog log) {
@@ -93,7 +101,7 @@ public final class LogPositions {
 
     /**
      * Stores a position, which may be lower than the previous one. It and the records below it then survive a power
-     * failure. Blocks for several fsyncs. If the write fails, either the old or the new position is stored.
+     * failure. Blocks for one or a few fsyncs. If the write fails, either the old or the new position is stored.
      *
      * <p>A truncation may remove records that the latest tail of a name has read. To commit offsets above that
      * truncation again, open a new tail of that name, or close the old one after the exception has reported the
@@ -125,8 +133,34 @@ public final class LogPositions {
             } catch (final IOException e) {
                 throw LogDirectories.failed("positions cannot be written", directory, e);
             }
-            write(positions);
+            final boolean isAdvance = previous != null && offset >= previous && !isUncertain;
+            advances += previous != null && offset > previous ? 1 : 0;
+            if (!isAdvance || advances <= ADVANCES_BEFORE_SLOTS || isClosing || !advance(positions)) {
+                write(positions);
+            }
         }
+    }
+
+    /**
+     * Stores positions in the file's slots. If that fails, the caller must replace the file: a full disk may have no
+     * room for slots, and after a failed fsync only a new file is certain to be durable.
+     */
+    private boolean advance(Map<String, Long> positions) {
+        try {
+            if (!file.canAdvance()) {
+                return false;
+            }
+            isUncertain = true;
+            mayHaveSlots = true;
+            context.callbacks().recordFeature(LogFeature.POSITION_SLOTS);
+            file.advance(positions);
+        } catch (final IOException e) {
+            advances = 0;
+            return false;
+        }
+        flushPoint.bounds().raise(Bound.POSITIONS_SUM, PositionsFile.sumOf(positions));
+        isUncertain = false;
+        return true;
     }
 
     /** Rejects the offsets of a truncated tail, until it is replaced, or closed after the truncation was reported. */
@@ -243,6 +277,9 @@ public final class LogPositions {
                 if (isUncertain || positions.values().stream().anyMatch(offset -> offset > end)) {
                     positions.replaceAll((name, offset) -> Math.min(offset, end));
                     store(positions);
+                } else if (file.hasSlots()) {
+                    mayHaveSlots = true;
+                    file.forceSlots();
                 }
                 claim(positions);
                 starts.lowerTo(end);
@@ -270,6 +307,18 @@ public final class LogPositions {
             }
         } catch (final IOException e) {
             throw status.fail("positions cannot be checked", e);
+        }
+    }
+
+    /** Leaves a file that release 0.9 reads, if the log is still open and the disk allows it. */
+    void beforeClose() {
+        try (Mutex unused = lock.enter()) {
+            isClosing = true;
+            if (mayHaveSlots && status.isUsable()) {
+                file.removeSlots();
+            }
+        } catch (final IOException | StorageException e) {
+            // Either form has the positions, and the directory keeps its feature for as long as the slots exist.
         }
     }
 

@@ -179,7 +179,8 @@ final class BackupDirectory implements Closeable {
         }
         final StoreFiles files = new StoreFiles(fileSystem, directory);
         StoreState next = written == null ? begin(files, sourceId, state) : written;
-        for (final LogFeature feature : state.features()) {
+        // A backup writes its positions in the plain form.
+        for (final LogFeature feature : state.without(LogFeature.POSITION_SLOTS).features()) {
             next = next.with(feature);
         }
         if (!next.equals(written)) {

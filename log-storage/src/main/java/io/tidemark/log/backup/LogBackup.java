@@ -333,6 +333,7 @@ final class LogBackup {
             current.add(file.path());
             if (!fileSystem.exists(file.path())
                     || file.isCorrupt()
+                    || file.hasSlots()
                     || !file.read().equals(positions)) {
                 file.write(positions);
             }

@@ -8,6 +8,7 @@ import io.tidemark.log.io.internal.StoreFileSystem;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -114,11 +115,15 @@ public final class SmallFile {
      * @return its text; null when it is missing
      */
     public static @Nullable String read(FileSystem fileSystem, Path path) throws IOException {
+        return read(fileSystem, path, StandardCharsets.UTF_8);
+    }
+
+    static @Nullable String read(FileSystem fileSystem, Path path, Charset charset) throws IOException {
         if (!fileSystem.exists(path) || fileSystem.isDirectory(path)) {
             return null;
         }
         if (!StoreFileSystem.mayReuseInodes(fileSystem)) {
-            final String text = readOnce(fileSystem, path);
+            final String text = readOnce(fileSystem, path, charset);
             if (!StoreFileSystem.mayReuseInodes(fileSystem)) {
                 return text;
             }
@@ -126,7 +131,7 @@ public final class SmallFile {
         // On a full disk, the inode of a file that was replaced during the read may hold another file by now.
         for (int reads = 1; ; reads++) {
             final Object key = fileSystem.fileKey(path);
-            final String text = readOnce(fileSystem, path);
+            final String text = readOnce(fileSystem, path, charset);
             final Object keyAfter = fileSystem.fileKey(path);
             if (Objects.equals(key, keyAfter) || reads == READS_MAX) {
                 return text;
@@ -137,7 +142,7 @@ public final class SmallFile {
         }
     }
 
-    private static String readOnce(FileSystem fileSystem, Path path) throws IOException {
+    private static String readOnce(FileSystem fileSystem, Path path, Charset charset) throws IOException {
         try (FileHandle file = fileSystem.open(path, OpenMode.READ)) {
             final long size = file.size();
             if (size > BYTES_MAX) {
@@ -146,7 +151,7 @@ public final class SmallFile {
             }
             final ByteBuffer bytes = ByteBuffer.allocate((int) size);
             file.read(bytes, 0);
-            return StandardCharsets.UTF_8.decode(bytes.flip()).toString();
+            return charset.decode(bytes.flip()).toString();
         }
     }
 

@@ -3,6 +3,7 @@ package io.tidemark.log.store;
 import io.tidemark.log.LogFeature;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.SettingsFile;
 import io.tidemark.log.checkpoint.StoreFiles;
 import io.tidemark.log.checkpoint.StoreState;
@@ -15,9 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Derives the features of a data directory from its logs, and checks it before a downgrade. */
+/** Derives the features of a data directory from its logs, and prepares it for a downgrade. */
 public final class StoreFeatures {
-    /** The release to which a directory can return. It knows every {@link LogFeature}. */
+    /** The release to which a directory can return. It lacks only {@link LogFeature#POSITION_SLOTS}. */
     private static final String PREVIOUS_RELEASE = "0.9";
 
     private StoreFeatures() {}
@@ -45,6 +46,20 @@ public final class StoreFeatures {
         return state.without(LogFeature.ARCHIVE);
     }
 
+    /** Removes the feature of position slots if no log has any left. No log may be open. */
+    static StoreState withoutUnusedSlots(LogDirectories directories, List<TopicPartition> logs, StoreState state)
+            throws IOException {
+        if (!state.features().contains(LogFeature.POSITION_SLOTS)) {
+            return state;
+        }
+        for (final TopicPartition log : logs) {
+            if (directories.positionsOf(log).hasSlots()) {
+                return state;
+            }
+        }
+        return state.without(LogFeature.POSITION_SLOTS);
+    }
+
     /** Whether a log has an archive. Until its first contact with the archive, only its settings may say so. */
     public static boolean hasArchive(FileSystem fileSystem, Path logDirectory) throws IOException {
         if (fileSystem.exists(LogFile.REMOTE.in(logDirectory))) {
@@ -68,9 +83,19 @@ public final class StoreFeatures {
                     + LogFile.STORE_STATE.text() + "; give the directory that the broker or the log was opened with");
         }
         try (Closeable unused = StoreLock.take(fileSystem, directory)) {
-            final StoreState state = new StoreFiles(fileSystem, directory).readState();
-            return withFoundArchives(new LogDirectories(fileSystem, directory), state)
-                    .features();
+            final StoreFiles files = new StoreFiles(fileSystem, directory);
+            final StoreState found = files.readState();
+            final LogDirectories directories = new LogDirectories(fileSystem, directory);
+            // A log that was moved here may have slots without the feature, so every file is checked.
+            for (final TopicPartition log : directories.existing()) {
+                new PositionsFile(fileSystem, directories.directoryOf(log)).removeSlots();
+            }
+            new PositionsFile(fileSystem, directory).removeSlots();
+            final StoreState state = found.without(LogFeature.POSITION_SLOTS);
+            if (!state.equals(found)) {
+                files.writeState(state);
+            }
+            return withFoundArchives(directories, state).features();
         } catch (final IOException e) {
             throw LogDirectories.failed("data directory cannot be prepared for a downgrade", directory, e);
         }

@@ -664,7 +664,8 @@ public final class StoreMetadata {
         }
         offsets.endRun(withOrphaned(existing));
         checkpointClock(CLOSE_CHECKPOINT_MS);
-        write(StoreFeatures.withoutUnusedArchives(directories, existing, state));
+        write(StoreFeatures.withoutUnusedSlots(
+                directories, existing, StoreFeatures.withoutUnusedArchives(directories, existing, state)));
         if (!isUnclean && unflushed.isEmpty()) {
             final Set<String> unrecovered = new HashSet<>();
             final Map<String, Long> sizes = new HashMap<>();

@@ -10,12 +10,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code tidemark log downgrade}: checks that the previous release can open a data directory. */
+/** {@code tidemark log downgrade}: prepares a data directory for the previous release. */
 @Command(
         name = "downgrade",
         description = {
-            "Checks that the previous release can open a data directory.",
-            "Release 0.9 knows every feature of this one, so the command changes nothing. To go back "
+            "Prepares a data directory for the previous release.",
+            "It rewrites the reader positions of logs that were not closed cleanly, which 0.9 cannot read. To go back "
                     + "further, start and stop 0.9 on it, and then use that release's command. The broker or "
                     + "application must be stopped.",
             "Exit code 1 when the release does not know a feature of the directory."

@@ -1,5 +1,7 @@
 package io.tidemark.tools.verify;
 
+import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,7 +78,7 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
             case REMOTE ->
                 checkSealed(entry, "archive checkpoint", "the next open rewrites it, and needs the archive for that");
             // The verdict of the open reads the file in a log's directory, unless it is a copy that is never fsynced.
-            case POSITIONS -> checkSealed(entry, "positions file", "restore it, or salvage the log");
+            case POSITIONS -> checkPositions(entry);
             case MERGE -> checkSealed(entry, "merge marker", Finding.FETCH);
             case RESTORING ->
                 report(
@@ -89,6 +91,13 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
                         "a write or fsync of the log failed" + (isClean ? ", yet it was closed" : ""),
                         "check the disk; the next start rewrites data that may not be durable");
             default -> {}
+        }
+    }
+
+    /** One of two slots may be torn. The verdict of the open reports it if that has lost a commit. */
+    private void checkPositions(Path file) throws IOException {
+        if (!new PositionsFile(new SystemFileSystem(), file.resolveSibling("")).hasSlots()) {
+            checkSealed(file, "positions file", "restore it, or salvage the log");
         }
     }
 
