@@ -9,8 +9,8 @@ public enum CleanupPolicy {
     /** Both apply, so retention can delete the last record of a key. */
     COMPACT_AND_DELETE("compact,delete"),
     /**
-     * Only an explicit deletion removes records. At {@link LogStoreConfig#bytesMax()}, appends throw {@link
-     * SizeLimitException}.
+     * Only an explicit deletion or {@link LogConfig#retentionConsumed()} removes records. At {@link
+     * LogStoreConfig#bytesMax()}, appends throw {@link SizeLimitException}.
      */
     NONE("none");
 

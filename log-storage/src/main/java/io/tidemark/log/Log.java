@@ -307,6 +307,7 @@ public final class Log implements AutoCloseable {
     void openPositions() {
         positions = new LogPositions(core.owners(), core);
         lowerPositions();
+        core.retention().consumed().deleteWith(positions::expireConsumed);
     }
 
     void ownStore() {

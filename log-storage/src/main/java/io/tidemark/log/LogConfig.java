@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * The configuration of one log. Validation reports all invalid settings together.
  *
  * <p>A log stores the settings that decide what it deletes: {@code cleanupPolicy}, {@code retentionAge}, {@code
- * retentionBytes}, {@code tombstoneRetention}, {@code dirtyRatioMin}, both compaction lags and those of {@code remote}.
- * For each of these that a configuration does not set explicitly, an existing log keeps its stored value. {@link
- * Log#config()} has the result.
+ * retentionBytes}, {@code retentionConsumed}, {@code tombstoneRetention}, {@code dirtyRatioMin}, both compaction lags
+ * and those of {@code remote}. For each of these that a configuration does not set explicitly, an existing log keeps
+ * its stored value. {@link Log#config()} has the result.
  *
  * <p>The log reports each change of a stored setting in a warning. If the disk is full, a change applies at once, and
  * the log stores it when there is space.
@@ -46,6 +46,7 @@ public record LogConfig(
         Duration segmentAge,
         Duration retentionAge,
         long retentionBytes,
+        Duration retentionConsumed,
         LogDurability durability,
         long flushRecords,
         Duration flushInterval,
@@ -75,6 +76,7 @@ public record LogConfig(
     private static final Set<String> STORED = Set.of(
             "retentionAge",
             "retentionBytes",
+            "retentionConsumed",
             "cleanupPolicy",
             "tombstoneRetention",
             "dirtyRatioMin",
@@ -105,6 +107,7 @@ public record LogConfig(
         LogSetting.SEGMENT_AGE.check(segmentAge, problems);
         LogSetting.RETENTION_AGE.check(retentionAge, problems);
         LogSetting.RETENTION_BYTES.check(retentionBytes, problems);
+        LogSetting.RETENTION_CONSUMED.check(retentionConsumed, problems);
         LogSetting.FLUSH_RECORDS.check(flushRecords, problems);
         LogSetting.FLUSH_INTERVAL.check(flushInterval, problems);
         Objects.requireNonNull(timestampType, "timestampType");
@@ -134,6 +137,9 @@ public record LogConfig(
             problems.add(
                     "a compacted log stays wholly local, so it cannot have localRetentionAge or localRetentionBytes");
         }
+        if (!retentionConsumed.equals(FOREVER) && cleanupPolicy.compacts()) {
+            problems.add("a compacted log keeps the last record of each key, so it cannot have retentionConsumed");
+        }
         if (!problems.isEmpty()) {
             throw new IllegalArgumentException("invalid log configuration: " + String.join("; ", problems));
         }
@@ -161,6 +167,7 @@ public record LogConfig(
                 segmentAge,
                 retentionAge,
                 retentionBytes,
+                retentionConsumed,
                 durability,
                 flushRecords,
                 flushInterval,
@@ -200,6 +207,7 @@ public record LogConfig(
                 .segmentAge(segmentAge)
                 .retentionAge(retentionAge)
                 .retentionBytes(retentionBytes)
+                .retentionConsumed(retentionConsumed)
                 .durability(durability)
                 .flushRecords(flushRecords)
                 .flushInterval(flushInterval)
@@ -227,6 +235,7 @@ public record LogConfig(
         private Duration segmentAge = LogSetting.SEGMENT_AGE.defaultValue();
         private Duration retentionAge = LogSetting.RETENTION_AGE.defaultValue();
         private long retentionBytes = LogSetting.RETENTION_BYTES.defaultValue();
+        private Duration retentionConsumed = LogSetting.RETENTION_CONSUMED.defaultValue();
         private LogDurability durability = LogSetting.DURABILITY.defaultValue();
         private long flushRecords = LogSetting.FLUSH_RECORDS.defaultValue();
         private Duration flushInterval = LogSetting.FLUSH_INTERVAL.defaultValue();
@@ -328,6 +337,15 @@ public record LogConfig(
         public Builder retentionBytes(long bytes) {
             this.retentionBytes = bytes;
             return set("retentionBytes");
+        }
+
+        /**
+         * Deletes the records that are older than this and below every {@linkplain LogPositions position}. It deletes
+         * nothing while the log has no position. {@link #FOREVER}, the default, turns it off.
+         */
+        public Builder retentionConsumed(Duration age) {
+            this.retentionConsumed = age;
+            return set("retentionConsumed");
         }
 
         /** Sets whether an append waits for the disk. The log does not store this setting. */
@@ -476,6 +494,7 @@ public record LogConfig(
                     segmentAge,
                     retentionAge,
                     retentionBytes,
+                    retentionConsumed,
                     durability,
                     flushRecords,
                     flushInterval,

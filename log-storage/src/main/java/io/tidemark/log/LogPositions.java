@@ -3,6 +3,7 @@ package io.tidemark.log;
 import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.PositionsFile;
 import io.tidemark.log.checkpoint.PositionsId;
+import io.tidemark.log.clean.ConsumedRetention;
 import io.tidemark.log.core.OpenLog;
 import io.tidemark.log.integrity.ForgottenReaders;
 import io.tidemark.log.io.internal.Warnings;
@@ -32,7 +33,8 @@ import java.util.regex.Pattern;
 
 /**
  * The named, durable reader positions of a log; see {@link Log#positions()}. A position is the next offset
- * to read. Positions do not delay retention, and a truncation lowers those above the new log end. Thread-safe.
+ * to read. Positions delay no retention but {@link LogConfig#retentionConsumed()}, and a truncation lowers those above
+ * the new log end. Thread-safe.
  *
  * <p>A name has 1 to 249 characters from {@code A-Z a-z 0-9 . _ -}. Methods throw {@link StorageException} if the
  * positions file cannot be read or written, and {@link IllegalStateException} once the log is closed.
@@ -65,6 +67,7 @@ public final class LogPositions {
     private final Path directory;
     private final PositionsFile file;
     private final ReaderStarts starts;
+    private final ConsumedRetention consumed;
     private final Mutex lock = new Mutex();
     /** The position of the latest tail of each name. Guarded by {@code lock}. */
     private final Map<String, TailPosition> tails = new HashMap<>();
@@ -97,6 +100,7 @@ public final class LogPositions {
                 DirectoryLayout.positionsOf(context.partition(), context.files().directory());
         file = new PositionsFile(context.files().fileSystem(), directory);
         starts = new ReaderStarts(owners);
+        consumed = log.retention().consumed();
     }
 
     /**
@@ -137,6 +141,9 @@ public final class LogPositions {
             advances += previous != null && offset > previous ? 1 : 0;
             if (!isAdvance || advances <= ADVANCES_BEFORE_SLOTS || isClosing || !advance(positions)) {
                 write(positions);
+            }
+            if (consumed.isEnabled()) {
+                consumed.onCommit(Collections.min(positions.values()));
             }
         }
     }
@@ -194,10 +201,16 @@ public final class LogPositions {
      * Opens a tail at a stored position, or at the log start if there is none. The tail commits nothing itself. It
      * throws {@link OffsetOutOfRangeException} if unread records were deleted, or records that it has read were
      * truncated, and {@link MissedTombstonesException} if compaction has removed tombstones that the reader needs.
+     *
+     * <p>With {@link LogConfig#retentionConsumed()}, this call commits the log start for a new name, so that the log
+     * keeps the reader's records from now on.
      */
     public LogTail tail(String name) {
         try (Mutex unused = enter()) {
             final OptionalLong committed = committed(name);
+            if (committed.isEmpty() && consumed.isEnabled()) {
+                commit(name, segments.startOffset());
+            }
             final LogView view = segments.view();
             // A truncation may be waiting for the lock to lower the stored position.
             final long offset = Math.min(committed.orElse(segments.startOffset()), view.endOffset());
@@ -247,6 +260,10 @@ public final class LogPositions {
      * @return the log start offset
      */
     public long deleteConsumedRecords() {
+        return deleteConsumedBelow(Long.MAX_VALUE);
+    }
+
+    private long deleteConsumedBelow(long limit) {
         try (Mutex unused = enter()) {
             final Map<String, Long> positions = read();
             if (isUncertain) {
@@ -255,7 +272,27 @@ public final class LogPositions {
             warnOfForgotten(positions);
             return positions.isEmpty()
                     ? segments.startOffset()
-                    : log.retention().deleteBefore(Collections.min(positions.values()));
+                    : log.retention().deleteBefore(Math.min(limit, Collections.min(positions.values())));
+        }
+    }
+
+    /** Applies {@code retentionConsumed} to the records below an offset. When in doubt, it deletes nothing. */
+    void expireConsumed(long agedBelow) {
+        try (Mutex unused = enter()) {
+            final Map<String, Long> positions = read();
+            // Such a tail was opened before the setting applied.
+            final boolean hasNewReader = tails.entrySet().stream()
+                    .anyMatch(tail -> !tail.getValue().isClosed() && !positions.containsKey(tail.getKey()));
+            if (!hasNewReader && !isClosing) {
+                deleteConsumedBelow(agedBelow);
+            }
+        } catch (final StorageException | OffsetOutOfRangeException e) {
+            // The readers' own calls report a problem with the positions, and a failed deletion has failed the log.
+            // After a full disk or a concurrent truncation, the next check tries again.
+        } catch (final IllegalStateException e) {
+            if (!status.isClosed()) {
+                throw e;
+            }
         }
     }
 

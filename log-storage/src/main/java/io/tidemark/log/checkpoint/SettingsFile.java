@@ -61,6 +61,10 @@ public final class SettingsFile {
             duration("remoteTimeout", c -> c.remote().remoteTimeout(), LogConfig.Builder::remoteTimeout),
             duration(GRACE_PERIOD, c -> c.remote().remoteGracePeriod(), LogConfig.Builder::remoteGracePeriod));
 
+    /** Stored only once the application has set it. Release 0.9 keeps the line, and does not apply it. */
+    private static final Setting CONSUMED =
+            duration("retentionConsumed", LogConfig::retentionConsumed, LogConfig.Builder::retentionConsumed);
+
     private record Setting(String name, Function<LogConfig, String> get, BiConsumer<LogConfig.Builder, String> set) {}
 
     private SettingsFile() {}
@@ -94,6 +98,9 @@ public final class SettingsFile {
         final Map<String, String> values = new LinkedHashMap<>();
         SETTINGS.forEach(setting -> values.put(setting.name, setting.get.apply(config)));
         values.put(AGE_CHOSEN, Boolean.toString(hasChosenAge(config)));
+        if (config.explicitSettings().contains(CONSUMED.name)) {
+            values.put(CONSUMED.name, CONSUMED.get.apply(config));
+        }
         for (final Setting setting : REMOTE_SETTINGS) {
             if (config.remote().isEnabled() || config.explicitSettings().contains(setting.name)) {
                 values.put(setting.name, setting.get.apply(config));
@@ -147,6 +154,10 @@ public final class SettingsFile {
             if (text != null && (!setting.name.equals(AGE) || hasChosenAge(values))) {
                 setting.set.accept(builder, text);
             }
+        }
+        if (values.containsKey(CONSUMED.name)) {
+            // A log whose policy is unknown may be a compacted one.
+            CONSUMED.set.accept(builder, values.containsKey(POLICY) ? values.get(CONSUMED.name) : UNLIMITED);
         }
         return builder;
     }

@@ -42,6 +42,7 @@ public final class LogRetention {
     private final SnapshotFiles snapshots;
     private final SegmentAges ages;
     private final LogEviction eviction;
+    private final ConsumedRetention consumed;
     private final LogFacts facts = new LogFacts();
     private final AtomicReference<@Nullable LogStartChange> scheduled = new AtomicReference<>();
     private final long openedEnd;
@@ -75,6 +76,7 @@ public final class LogRetention {
         this.snapshots = snapshots;
         ages = new SegmentAges(owners);
         eviction = new LogEviction(owners);
+        consumed = new ConsumedRetention(owners, ages);
         final LogView view = segments.view();
         generation = view.generation();
         activeBase = view.active().baseOffset();
@@ -86,6 +88,10 @@ public final class LogRetention {
 
     public SegmentAges ages() {
         return ages;
+    }
+
+    public ConsumedRetention consumed() {
+        return consumed;
     }
 
     public LogEviction eviction() {

@@ -405,6 +405,7 @@ public final class OpenLog implements SizeLimit.Counted {
             retention.markPause(nowMs);
             retention.ages().maintain(nowMs);
             retention.eviction().maintain(nowMs);
+            retention.consumed().maintain(nowMs);
             removal.resume();
             storedSettings.maintain(nowMs);
             if (archive != null) {

@@ -62,6 +62,11 @@ public final class LogSetting {
     public static final Setting<Long> RETENTION_BYTES = add(LOG.define("retentionBytes", UNLIMITED)
             .between(0L, UNLIMITED)
             .describedAs("Size down to which maintenance may delete old segments"));
+    public static final Setting<Duration> RETENTION_CONSUMED = add(LOG.define("retentionConsumed", FOREVER)
+            .between(Duration.ZERO, FOREVER)
+            .describedAs("Age from which records are deleted once every named reader has committed them, also with"
+                    + " `CleanupPolicy.NONE`. `retentionAge` and `retentionBytes` still delete unread records. A"
+                    + " compacted log cannot have a limit"));
     public static final Setting<LogDurability> DURABILITY = add(LOG.define("durability", LogDurability.FSYNCED)
             .describedAs("With `FSYNCED`, an append returns when its records are on disk. With `PAGE_CACHE`, it"
                     + " returns at once, and a power failure loses the records that are not flushed yet"));
