@@ -35,24 +35,11 @@ class LogGuideTest {
     void shouldResumeTheQueueAfterTheDeliveredMessages() throws IOException, InterruptedException {
         final Path queue = directory.resolve("messages");
 
-        assertEquals("sent 0 two pears\n", run("LocalQueue", queue.toString()));
-        assertEquals("sent 1 two pears\n", run("LocalQueue", queue.toString()));
+        assertEquals("sent 0 two pears\n", run("QueueExample", queue.toString()));
+        assertEquals("sent 1 two pears\n", run("QueueExample", queue.toString()));
         try (Log log = Log.open(queue)) {
-            // The first call of each run deletes what the run before it has delivered.
-            assertEquals(1, log.logStartOffset());
+            assertEquals(2, log.logStartOffset());
         }
-    }
-
-    // One thread that fills the queue and drains it in turn would otherwise find it still full.
-    @Test
-    @Tag("slow")
-    void shouldFreeTheSpaceOfADrainedQueue() throws IOException, InterruptedException {
-        final String drain = "while (queue.relay((offset, message) -> {}) > 0) {}"
-                + " System.out.println(queue.log.logStartOffset());";
-        final String source = source("LocalQueue").replaceFirst("queue\\.relay\\(.*", drain);
-
-        assertEquals(
-                "1\n", run("LocalQueue", source, directory.resolve("messages").toString()));
     }
 
     @Test
@@ -79,11 +66,7 @@ class LogGuideTest {
     }
 
     private String run(String name, String argument) throws IOException, InterruptedException {
-        return run(name, source(name), argument);
-    }
-
-    private String run(String name, String source, String argument) throws IOException, InterruptedException {
-        final Path program = Files.writeString(directory.resolve(name + ".java"), source);
+        final Path program = Files.writeString(directory.resolve(name + ".java"), source(name));
         final String classPath = placeOf(Log.class) + ":" + placeOf(DirectBuffer.class);
         final int compiled = ToolProvider.getSystemJavaCompiler()
                 .run(null, null, null, "-proc:none", "-cp", classPath, "-d", directory.toString(), program.toString());

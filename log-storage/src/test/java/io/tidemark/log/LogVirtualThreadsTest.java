@@ -33,6 +33,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -162,6 +163,21 @@ class LogVirtualThreadsTest {
                 acknowledged.forEach((offset, number) -> assertArrayEquals(
                         number, reopened.read(offset, 1).get(0).key().orElseThrow()));
             }
+        }
+
+        static void shouldDeliverEveryAddedMessageWhenAddsAreCancelled(Path directory) {
+            final Set<Long> added = ConcurrentHashMap.newKeySet();
+            final Set<Long> delivered = ConcurrentHashMap.newKeySet();
+            final LogQueue queue =
+                    get(() -> LogQueue.builder(directory).bytesMax(256 << 10).open());
+            run(() -> queue.relay("uplink", 10, batch -> batch.forEach(message -> delivered.add(message.offset()))));
+
+            repeatAndCancel(
+                    () -> added.add(queue.add(VALUE)),
+                    () -> added.add(queue.add(VALUE)),
+                    () -> assertEquals(1, queue.status().size()));
+            TestDeadline.await("the deliveries", () -> delivered.containsAll(added));
+            await(startInterrupted(queue::close));
         }
 
         static void shouldParkInterruptedAppendsBehindAnother(Path directory) {

@@ -41,6 +41,8 @@ class StructureTest {
 
     /** From the top. A class uses only its own line and lower ones. */
     private static final List<String> LAYERS = List.of(
+            "queues",
+            "queue",
             "handles",
             "replica",
             "backup",
@@ -61,6 +63,8 @@ class StructureTest {
             "layout",
             "values io format codec thread retention setting replica.shared",
             "memory");
+
+    private static final Set<String> QUEUES = Set.of("LogQueue", "RelayBuilder");
 
     /** The other classes of the API package are values. */
     private static final Set<String> HANDLES = Set.of(
@@ -192,7 +196,7 @@ class StructureTest {
         final String name = className.substring(ROOT.length());
         final String part = name.contains(".")
                 ? name.substring(0, name.matches("(archive|replica)[.].*") ? name.lastIndexOf('.') : name.indexOf('.'))
-                : HANDLES.contains(name) ? "handles" : "values";
+                : QUEUES.contains(name) ? "queues" : HANDLES.contains(name) ? "handles" : "values";
         for (int i = 0; i < LAYERS.size(); i++) {
             if (List.of(LAYERS.get(i).split(" ")).contains(part)) {
                 return i;

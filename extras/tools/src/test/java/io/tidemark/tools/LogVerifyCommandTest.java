@@ -10,6 +10,8 @@ import io.tidemark.log.LogConfig;
 import io.tidemark.log.LogStore;
 import io.tidemark.log.LogStoreConfig;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.checkpoint.PositionsFile;
+import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.memory.Buffers;
 import io.tidemark.tools.verify.TestSegment;
 import java.io.IOException;
@@ -494,6 +496,25 @@ class LogVerifyCommandTest {
         assertFound("tidemark.positions", "checksum mismatch", replace("mailer=1", "mailer=2"));
         assertFound(
                 "tidemark.positions", "positions file is corrupt", file -> seal(file, "version=1\nposition.a=-1\n"));
+    }
+
+    @Test
+    void shouldCheckAndDowngradePositionsInSlots(@TempDir Path standalone) throws IOException {
+        try (Log log = Log.open(standalone)) {
+            log.positions().commit("mailer", log.append(new byte[1]) + 1);
+        }
+        PositionsFile positions = new PositionsFile(new SystemFileSystem(), standalone);
+        positions.advance(Map.of("mailer", 1L));
+        assertSilent(standalone);
+        data = standalone;
+        assertFound("tidemark.positions", "positions file is corrupt", replace("mailer=1", "mailer=2"));
+
+        positions.advance(Map.of("mailer", 1L));
+        assertEquals(
+                0,
+                CommandRun.of("log", "downgrade", standalone.toString(), "--to", "0.9")
+                        .exitCode());
+        assertTrue(Files.readString(positions.path()).startsWith("version=1\nposition.mailer=1\n"));
     }
 
     @Test

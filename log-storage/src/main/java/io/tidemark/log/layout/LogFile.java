@@ -22,6 +22,8 @@ public enum LogFile {
     /** Left by a broker of 0.9 or earlier, and not read. */
     RETENTION("tidemark.retention", Place.DATA_DIRECTORY, Kind.DATA),
     POSITIONS("tidemark.positions", Place.DATA_DIRECTORY, Kind.DATA),
+    /** What the workers of a closed queue had delivered beyond their position. */
+    DELIVERED("tidemark.delivered", Place.DATA_DIRECTORY, Kind.MARKER),
     /** Written by a broker. */
     PROBE("tidemark.probe", Place.DATA_DIRECTORY, Kind.TEMPORARY),
     /** A directory. */
