@@ -1,10 +1,6 @@
 package io.tidemark.jmh;
 
-import io.tidemark.log.CleanupPolicy;
-import io.tidemark.log.Log;
-import io.tidemark.log.LogConfig;
-import io.tidemark.log.LogStoreConfig;
-import io.tidemark.log.LogTail;
+import io.tidemark.log.LogQueue;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -12,72 +8,44 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 
-/** A durable queue with one thread that adds and one that relays. */
+/** A durable queue with a thread that delivers batches, and durably notes its progress. Any thread may add. */
 interface LocalQueue {
     int BATCH = 100;
-    Duration WAIT = Duration.ofMillis(20);
 
     /** Returns when all the copies are durable. */
     void add(byte[] message, int copies) throws SQLException, InterruptedException;
 
-    /** Waits for messages, delivers a batch, durably notes that, and returns its size. */
-    int relay(Consumer<byte[]> destination) throws SQLException, InterruptedException;
+    void close() throws SQLException, InterruptedException, ExecutionException;
 
-    void close() throws SQLException;
-
-    /** The program of the guide "A durable local queue". */
+    /** A {@link LogQueue} with its defaults. */
     final class OnLog implements LocalQueue {
-        private static final long DELETION_INTERVAL_NS = Duration.ofSeconds(1).toNanos();
+        private final LogQueue queue;
 
-        private final Log log;
-        private final LogTail tail;
-        private long nextDeletionNs = System.nanoTime();
-
-        OnLog(Path directory) {
-            LogConfig config = LogConfig.builder()
-                    .cleanupPolicy(CleanupPolicy.NONE)
-                    .segmentBytes(16 << 20)
-                    .build();
-            log = Log.openShared(
-                    directory,
-                    config,
-                    LogStoreConfig.builder().bytesMax(1L << 30).build());
-            tail = log.positions().tail("relay").flushedOnly();
+        OnLog(Path directory, Consumer<List<?>> destination) {
+            queue = LogQueue.builder(directory).open();
+            queue.relay("relay", BATCH, destination::accept);
         }
 
         @Override
         public void add(byte[] message, int copies) throws InterruptedException {
-            for (int i = 0; i < copies; i++) {
-                log.appendWaiting(null, message, Duration.ofSeconds(30));
+            for (int i = 1; i < copies; i++) {
+                var unused = queue.addAsync(message);
             }
-        }
-
-        @Override
-        public int relay(Consumer<byte[]> destination) throws InterruptedException {
-            long start = tail.position();
-            tail.poll(record -> destination.accept(record.value()), BATCH, WAIT);
-            if (System.nanoTime() - nextDeletionNs >= 0) {
-                log.positions().deleteConsumedRecords();
-                nextDeletionNs = System.nanoTime() + DELETION_INTERVAL_NS;
-            }
-            if (tail.position() > start) {
-                log.positions().commit("relay", tail.position());
-            }
-            return (int) (tail.position() - start);
+            queue.add(message);
         }
 
         @Override
         public void close() {
-            tail.close();
-            log.close();
+            queue.close();
         }
     }
 
@@ -89,8 +57,10 @@ interface LocalQueue {
         private final PreparedStatement insert;
         private final PreparedStatement select;
         private final PreparedStatement delete;
+        private final FutureTask<Boolean> loop;
+        private volatile boolean isClosed;
 
-        OnSqlite(Path file) throws SQLException {
+        OnSqlite(Path file, Consumer<List<?>> destination) throws SQLException {
             connection = DriverManager.getConnection(
                     "jdbc:sqlite:" + file + "?journal_mode=WAL&synchronous=FULL&jdbc.get_generated_keys=false");
             try (Statement create = connection.createStatement()) {
@@ -100,6 +70,13 @@ interface LocalQueue {
             insert = connection.prepareStatement("INSERT INTO queue (message) VALUES (?)");
             select = connection.prepareStatement("SELECT id, message FROM queue ORDER BY id LIMIT " + BATCH);
             delete = connection.prepareStatement("DELETE FROM queue WHERE id <= ?");
+            loop = new FutureTask<>(() -> {
+                while (!isClosed) {
+                    relay(destination);
+                }
+                return true;
+            });
+            new Thread(loop, "relay").start();
         }
 
         @Override
@@ -117,10 +94,9 @@ interface LocalQueue {
             }
         }
 
-        @Override
-        public int relay(Consumer<byte[]> destination) throws SQLException, InterruptedException {
-            if (!waiting.tryAcquire(WAIT.toNanos(), TimeUnit.NANOSECONDS)) {
-                return 0;
+        private void relay(Consumer<List<?>> destination) throws SQLException, InterruptedException {
+            if (!waiting.tryAcquire(20, TimeUnit.MILLISECONDS)) {
+                return;
             }
             List<byte[]> messages = new ArrayList<>();
             long lastId = 0;
@@ -134,7 +110,7 @@ interface LocalQueue {
                 lock.unlock();
             }
             waiting.acquire(messages.size() - 1);
-            messages.forEach(destination);
+            destination.accept(messages);
             lock.lock();
             try {
                 delete.setLong(1, lastId);
@@ -143,11 +119,12 @@ interface LocalQueue {
             } finally {
                 lock.unlock();
             }
-            return messages.size();
         }
 
         @Override
-        public void close() throws SQLException {
+        public void close() throws SQLException, InterruptedException, ExecutionException {
+            isClosed = true;
+            loop.get();
             connection.close();
         }
     }

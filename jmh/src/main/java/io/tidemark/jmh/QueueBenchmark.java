@@ -2,8 +2,8 @@ package io.tidemark.jmh;
 
 import java.io.IOException;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -20,25 +20,31 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
+import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
-import org.openjdk.jmh.infra.Blackhole;
 
-/** The guide's {@linkplain LocalQueue local queue} and one on SQLite, with messages of 100 B. */
+/** How does a {@code LogQueue} compare with a {@linkplain LocalQueue queue} on SQLite, for messages of 100 B? */
 @Fork(3)
 @Warmup(iterations = 3, time = 2)
 @Measurement(iterations = 3, time = 2)
 @SuppressWarnings("NullAway.Init")
 public class QueueBenchmark {
     private static final int BACKLOG = 5000;
+    private static final int UNDELIVERED_MAX = 200;
     private static final long PACE_NS = TimeUnit.MILLISECONDS.toNanos(2);
 
     /** The queue under test. */
-    @State(Scope.Thread)
+    @State(Scope.Benchmark)
     public static class Store {
         @Param({"tidemark", "sqlite"})
         public String system;
 
         final byte[] message = new byte[100];
+        /** A permit for each delivered message. */
+        final Semaphore delivered = new Semaphore(0);
+        /** The destination waits while its permit is taken. */
+        final Semaphore online = new Semaphore(1);
+
         private BenchmarkDirectory directory;
         LocalQueue queue;
 
@@ -46,47 +52,59 @@ public class QueueBenchmark {
         public void open() throws IOException, SQLException {
             directory = new BenchmarkDirectory();
             queue = switch (system) {
-                case "tidemark" -> new LocalQueue.OnLog(directory.path());
-                case "sqlite" -> new LocalQueue.OnSqlite(directory.path().resolve("queue.db"));
+                case "tidemark" -> new LocalQueue.OnLog(directory.path(), this::deliver);
+                case "sqlite" -> new LocalQueue.OnSqlite(directory.path().resolve("queue.db"), this::deliver);
                 default -> throw new IllegalArgumentException("unknown system: system=" + system);
             };
         }
 
+        private void deliver(List<?> batch) {
+            online.acquireUninterruptibly();
+            online.release();
+            delivered.release(batch.size());
+        }
+
+        void awaitDelivered(int count) throws InterruptedException {
+            if (!delivered.tryAcquire(count, 1, TimeUnit.MINUTES)) {
+                throw new IllegalStateException("timed out waiting for the relay");
+            }
+        }
+
         @TearDown
-        public void close() throws IOException, SQLException {
+        public void close() throws IOException, SQLException, InterruptedException, ExecutionException {
             queue.close();
             directory.delete();
         }
     }
 
+    /** Keeps the adds within two batches of the deliveries, so that their rate is that of the whole queue. */
+    @State(Scope.Benchmark)
+    public static class Flow extends Store {
+        @Setup
+        public void allowLead() {
+            delivered.release(UNDELIVERED_MAX);
+        }
+
+        void add() throws SQLException, InterruptedException {
+            awaitDelivered(1);
+            queue.add(message, 1);
+        }
+    }
+
     /** Fills the queue before each drain. */
-    @State(Scope.Thread)
+    @State(Scope.Benchmark)
     public static class Backlog extends Store {
         @Setup(Level.Invocation)
         public void fill() throws SQLException, InterruptedException {
+            online.acquire();
             queue.add(message, BACKLOG);
         }
     }
 
-    /** Relays on a thread of its own, and lets at most 500 adds begin per second. */
-    @State(Scope.Thread)
-    public static class Relay extends Store {
-        private final Semaphore delivered = new Semaphore(0);
-        private volatile boolean isStopped;
-        private FutureTask<Boolean> loop;
+    /** Lets at most 500 adds begin per second. */
+    @State(Scope.Benchmark)
+    public static class Paced extends Store {
         private long nextNs = System.nanoTime();
-
-        @Setup(Level.Iteration)
-        public void start() {
-            isStopped = false;
-            loop = new FutureTask<>(() -> {
-                while (!isStopped) {
-                    queue.relay(value -> delivered.release());
-                }
-                return true;
-            });
-            new Thread(loop, "relay").start();
-        }
 
         @Setup(Level.Invocation)
         public void pace() {
@@ -95,47 +113,35 @@ public class QueueBenchmark {
             }
             nextNs = System.nanoTime() + PACE_NS;
         }
-
-        @TearDown(Level.Iteration)
-        public void stop() throws ExecutionException, InterruptedException {
-            isStopped = true;
-            loop.get();
-        }
     }
 
-    /** Adds one message, and relays it. */
+    /** One thread adds while another relays. */
     @Benchmark
-    public void step(Store store, Blackhole destination) throws SQLException, InterruptedException {
-        store.queue.add(store.message, 1);
-        relay(store.queue, 1, destination);
+    public void oneAdder(Flow store) throws SQLException, InterruptedException {
+        store.add();
+    }
+
+    /** Sixteen threads add while another relays. */
+    @Benchmark
+    @Threads(16)
+    public void sixteenAdders(Flow store) throws SQLException, InterruptedException {
+        store.add();
     }
 
     /** Relays a backlog. */
     @Benchmark
     @OperationsPerInvocation(BACKLOG)
-    public void drain(Backlog store, Blackhole destination) throws SQLException, InterruptedException {
-        relay(store.queue, BACKLOG, destination);
+    public void drain(Backlog store) throws InterruptedException {
+        store.online.release();
+        store.awaitDelivered(BACKLOG);
     }
 
     /** Adds one message, and waits until another thread has delivered it. */
     @Benchmark
     @BenchmarkMode(Mode.SampleTime)
     @OutputTimeUnit(TimeUnit.MICROSECONDS)
-    public void delivery(Relay store) throws SQLException, InterruptedException {
+    public void delivery(Paced store) throws SQLException, InterruptedException {
         store.queue.add(store.message, 1);
-        if (!store.delivered.tryAcquire(1, TimeUnit.MINUTES)) {
-            throw new IllegalStateException("timed out waiting for the relay");
-        }
-    }
-
-    private static void relay(LocalQueue queue, int count, Blackhole destination)
-            throws SQLException, InterruptedException {
-        for (int left = count; left > 0; ) {
-            int delivered = queue.relay(destination::consume);
-            if (delivered == 0) {
-                throw new IllegalStateException("the queue lacks messages: missing=" + left);
-            }
-            left -= delivered;
-        }
+        store.awaitDelivered(1);
     }
 }

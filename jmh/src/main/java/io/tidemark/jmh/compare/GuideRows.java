@@ -16,7 +16,8 @@ public final class GuideRows {
     private final List<Row> rows = new ArrayList<>();
 
     private GuideRows() {
-        queue("step", "messages/s", Kind.RATE, JmhForks.SCORE);
+        queue("oneAdder", "messages/s", Kind.RATE, JmhForks.SCORE);
+        queue("sixteenAdders", "messages/s", Kind.RATE, JmhForks.SCORE);
         queue("drain", "messages/s", Kind.RATE, JmhForks.SCORE);
         queue("delivery", "µs", Kind.TIME, JmhForks.MEDIAN);
 
