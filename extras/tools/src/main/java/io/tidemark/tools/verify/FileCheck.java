@@ -1,7 +1,5 @@
 package io.tidemark.tools.verify;
 
-import io.tidemark.log.checkpoint.PositionsFile;
-import io.tidemark.log.io.SystemFileSystem;
 import io.tidemark.log.layout.LogFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,7 +94,7 @@ record FileCheck(boolean isClean, Consumer<Finding> findings) {
 
     /** One of two slots may be torn. The verdict of the open reports it if that has lost a commit. */
     private void checkPositions(Path file) throws IOException {
-        if (!new PositionsFile(new SystemFileSystem(), file.resolveSibling("")).hasSlots()) {
+        if (!SmallFiles.hasValidSlot(file)) {
             checkSealed(file, "positions file", "restore it, or salvage the log");
         }
     }

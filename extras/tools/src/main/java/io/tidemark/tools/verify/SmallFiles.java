@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Parses the text files of a data directory, as specified in docs/internals/format.md. */
 final class SmallFiles {
     private static final long SIZE_MAX = 64L << 20;
+    private static final int SLOTS_BYTES_MIN = 2 * 4096;
     private static final String CHECKSUM_PREFIX = "crc32c=";
 
     private SmallFiles() {}
@@ -57,6 +58,25 @@ final class SmallFiles {
                     seal);
         }
         return text.substring(0, seal);
+    }
+
+    /** Whether a positions file consists of two slots, of which at least one has a valid checksum. */
+    static boolean hasValidSlot(Path file) throws IOException {
+        if (!Files.isRegularFile(file) || Files.size(file) > SIZE_MAX || Files.size(file) % SLOTS_BYTES_MIN != 0) {
+            return false;
+        }
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+        return isValidSlot(file, text.substring(0, text.length() / 2))
+                || isValidSlot(file, text.substring(text.length() / 2));
+    }
+
+    private static boolean isValidSlot(Path file, String slot) {
+        try {
+            String sealed = slot.substring(0, slot.indexOf("\n\n") + 1);
+            return verifyChecksum(file, sealed).startsWith("version=2\nsequence=");
+        } catch (InvalidLogException torn) {
+            return false;
+        }
     }
 
     static List<Line> lines(String text) {
