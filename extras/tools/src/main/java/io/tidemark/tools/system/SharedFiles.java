@@ -22,7 +22,8 @@ public final class SharedFiles {
      */
     public static void create(Path file, byte[] content) {
         try {
-            PrivateFiles.createDirectories(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+            PrivateFiles.createDirectories(
+                    Objects.requireNonNull(file.toAbsolutePath().getParent()));
             Files.write(file, content);
         } catch (IOException e) {
             throw new CommandFailure("cannot create a file: file=" + file + ", cause=" + Directories.describe(e), e);

@@ -85,7 +85,7 @@ final class DeliverableRecords {
         others.stream().filter(topic -> !RetryTopics.matches(topic)).forEach(this::readIfCopies);
     }
 
-    /** Leaves a topic after its first records, unless one of them is a copy, or it takes this listener's dead letters. */
+    /** Leaves a topic after its first records, unless one is a copy, or it takes this listener's dead letters. */
     private void readIfCopies(String topic) {
         AtomicBoolean hasCopies = new AtomicBoolean(topic.equals(settings.deadLetters()));
         try {
