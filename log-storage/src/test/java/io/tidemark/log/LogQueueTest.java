@@ -336,6 +336,7 @@ class LogQueueTest {
     }
 
     @Test
+    @SuppressWarnings("try") // The explicit close is the subject.
     void shouldLetADestinationCloseItsQueue() {
         final CompletableFuture<Boolean> closed = new CompletableFuture<>();
         try (LogQueue queue = open()) {

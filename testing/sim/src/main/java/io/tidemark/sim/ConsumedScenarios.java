@@ -96,7 +96,7 @@ final class ConsumedScenarios {
     }
 
     /**
-     * The group is reset at each moment at which the leader may sample it, and its consumer starts at once. If that gets
+     * The group is reset whenever the leader may sample it, and its consumer starts at once. If that gets
      * the first record, it must get all.
      */
     @Setup(brokers = 4)

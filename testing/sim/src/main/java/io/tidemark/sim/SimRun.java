@@ -202,10 +202,7 @@ final class SimRun {
             SlowDisks.check(cluster);
             converge(cluster, nemesis);
         }
-        int changes = cluster.oracle().leaderChanges();
-        crashGapNs = OneCrash.check(cluster);
-        awaitConvergence(cluster);
-        changesByCrash = cluster.oracle().leaderChanges() - changes;
+        measureOneCrash(cluster);
         check(cluster);
         if (compaction != null) {
             compaction.check();
@@ -213,6 +210,13 @@ final class SimRun {
         if (retention != null) {
             retention.finish();
         }
+    }
+
+    private void measureOneCrash(SimCluster cluster) {
+        int changes = cluster.oracle().leaderChanges();
+        crashGapNs = OneCrash.check(cluster);
+        awaitConvergence(cluster);
+        changesByCrash = cluster.oracle().leaderChanges() - changes;
     }
 
     private void startClients(SimCluster cluster) {
