@@ -16,6 +16,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.text.LogText;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -84,6 +85,10 @@ public final class RestorePlan {
         clusterId = offer.parts().get(0).clusterId();
         picks.addAll(offer.picks());
         notes.addAll(offer.notes());
+        picks.stream()
+                .filter(this::keepsConsumed)
+                .forEach(pick -> notes.add("topic " + pick.target() + " is restored without retention.consumed.ms,"
+                        + " because it lacks its groups; set that key again when they have all started"));
         origin = choice.originAfter(offer);
         picks.stream().filter(this::hasGroups).forEach(pick -> {
             addFormerOffsets(pick, history.baselineOf(pick));
@@ -101,6 +106,13 @@ public final class RestorePlan {
                         .noneMatch(topic -> topic.name().equals(former.name()))) {
             addOffsets(pick.topic(), former.groupCommits());
         }
+    }
+
+    /** Without the topic's groups, its first reader would release what the others have not consumed. */
+    boolean keepsConsumed(Selection.Pick pick) {
+        final boolean mayLackGroups = pick.topic().groupCommits().isEmpty()
+                && pick.point().groupsBehind().findAny().isPresent();
+        return TopicConfig.deletesConsumed(pick.topic().config().settings()) && (!hasGroups(pick) || mayLackGroups);
     }
 
     private boolean hasGroups(Selection.Pick pick) {

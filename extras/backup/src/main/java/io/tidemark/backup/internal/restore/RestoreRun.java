@@ -252,6 +252,9 @@ public final class RestoreRun implements ChunkScan.Sink {
                 .keySet()
                 .forEach(key ->
                         settings.put(key, pick.topic().config().settings().getOrDefault(key, "")));
+        if (plan.keepsConsumed(pick)) {
+            settings.put("retention.consumed.ms", "");
+        }
         alter(pick.target(), settings);
     }
 

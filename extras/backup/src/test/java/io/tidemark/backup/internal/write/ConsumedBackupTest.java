@@ -4,6 +4,7 @@ import static io.tidemark.backup.internal.Cluster.bytes;
 import static io.tidemark.backup.internal.Store.round;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.Gap;
@@ -90,6 +91,19 @@ class ConsumedBackupTest extends OneBroker {
             assertEquals(20, startOf(restored));
             restored.commit("billing", JOBS, 30);
             await("the restored setting", () -> startOf(restored) == 30);
+        }
+    }
+
+    @Test
+    void shouldRestoreATopicWithoutItsGroupsSoThatItDeletesNothing() throws InterruptedException {
+        consume(20);
+        store.backup().runOnce(cluster.client());
+
+        try (Cluster restored = new Cluster(root.resolve("restored"), 1)) {
+            store.restore().skipGroups().plan(restored.client()).run();
+
+            assertNull(restored.admin().describeTopic(JOBS).settings().get("retention.consumed.ms"));
+            assertEquals(cluster.dump(JOBS), restored.dump(JOBS));
         }
     }
 
