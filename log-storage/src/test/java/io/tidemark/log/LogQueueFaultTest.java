@@ -19,7 +19,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicLong;
 import org.agrona.concurrent.SystemNanoClock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -177,14 +176,12 @@ class LogQueueFaultTest {
 
         public static void main(String[] args) throws InterruptedException {
             final CountDownLatch backlog = new CountDownLatch(80);
-            final AtomicLong ids = new AtomicLong(Long.parseLong(args[1]));
             try (LogQueue queue = LogQueue.builder(Path.of(args[0])).open()) {
                 queue.relayBuilder("uplink").batchMax(1000).workers(2).start(batch -> {
                     backlog.await();
                     batch.forEach(message -> System.out.println("got " + idOf(message)));
                 });
-                while (true) {
-                    final long id = ids.getAndIncrement();
+                for (long id = Long.parseLong(args[1]); ; id++) {
                     queue.add(message(id, backlog.getCount() > 0 ? 500_000 : 100));
                     System.out.println("added " + id);
                     backlog.countDown();

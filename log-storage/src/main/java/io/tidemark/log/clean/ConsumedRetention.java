@@ -55,11 +55,12 @@ public final class ConsumedRetention {
         }
         final LogView view = segments.view();
         final int oldest = view.floor(view.startOffset());
-        final boolean freesSegment =
-                oldest + 1 < view.segmentCount() && view.segment(oldest + 1).baseOffset() <= lowestPosition;
+        final long aged = agedBelow(nowMs);
+        final boolean freesSegment = oldest + 1 < view.segmentCount()
+                && view.segment(oldest + 1).baseOffset() <= Math.min(lowestPosition, aged);
         if (nowMs >= dueMs || freesSegment) {
             dueMs = nowMs + INTERVAL_MS;
-            action.accept(agedBelow(nowMs));
+            action.accept(aged);
         }
     }
 

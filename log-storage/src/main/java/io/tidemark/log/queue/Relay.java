@@ -181,6 +181,7 @@ final class Relay {
             if (backoffNs > 0) {
                 // An outage may be long, so what was delivered before it must not wait for its end.
                 commit();
+                space.freeIfDue();
                 skipDropped(messages);
             }
             final int end = isSingly ? Math.min(index + 1, messages.size()) : messages.size();
