@@ -199,9 +199,18 @@ public final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestDa
         return topics;
     }
 
+    /** In any other topic, the same offset is a client's reset to the end, which that client reads back. */
+    private boolean isSubscription(GroupOffset offset) {
+        return offset.isSubscription()
+                && broker.image()
+                        .topic(offset.topicId())
+                        .filter(topic -> topic.config().deletesConsumed())
+                        .isPresent();
+    }
+
     private List<TopicResult> all(List<GroupOffset> offsets) {
         List<TopicResult> topics = new ArrayList<>();
-        current(offsets.stream().filter(at -> !at.isSubscription()).toList(), broker.image())
+        current(offsets.stream().filter(at -> !isSubscription(at)).toList(), broker.image())
                 .forEach((name, found) -> topics.add(new TopicResult(name, found.keySet(), found, Errors.NONE)));
         return topics;
     }

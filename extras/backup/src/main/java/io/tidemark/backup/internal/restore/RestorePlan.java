@@ -16,7 +16,6 @@ import io.tidemark.client.Client;
 import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.text.LogText;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -112,7 +111,7 @@ public final class RestorePlan {
     boolean keepsConsumed(Selection.Pick pick) {
         final boolean mayLackGroups = pick.topic().groupCommits().isEmpty()
                 && pick.point().groupsBehind().findAny().isPresent();
-        return TopicConfig.deletesConsumed(pick.topic().config().settings()) && (!hasGroups(pick) || mayLackGroups);
+        return TopicBackup.deletesConsumed(pick.topic().config().settings()) && (!hasGroups(pick) || mayLackGroups);
     }
 
     private boolean hasGroups(Selection.Pick pick) {

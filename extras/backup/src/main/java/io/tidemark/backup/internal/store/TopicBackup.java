@@ -203,4 +203,9 @@ public final class TopicBackup {
         }
         return topic;
     }
+
+    /** Returns whether a topic with these settings deletes the records that its groups have consumed. */
+    public static boolean deletesConsumed(Map<String, String> settings) {
+        return !settings.getOrDefault("retention.consumed.ms", "-1").startsWith("-");
+    }
 }

@@ -15,7 +15,6 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.metadata.image.TopicConfig;
 import io.tidemark.wire.GroupOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -141,7 +140,7 @@ final class Cuts {
                     .forEach(partition -> unlisted.add(partition.name()));
             for (PartitionDescription state : topic.partitions()) {
                 final PartitionBackup partition = known.partitions().get(state.partition());
-                partition.deletesConsumed(TopicConfig.deletesConsumed(topic.settings()));
+                partition.deletesConsumed(TopicBackup.deletesConsumed(topic.settings()));
                 if (state.isBelowMinIsr() && !cluster.isOffline(state)) {
                     belowMinIsr.add(partition.name());
                 }
