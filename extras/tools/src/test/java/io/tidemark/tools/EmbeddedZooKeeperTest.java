@@ -31,11 +31,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.api.parallel.ResourceLock;
 
 /** Brokers that run the ZooKeeper ensemble themselves. */
 @ResourceLock("embedded ensemble")
 @Tag("slow")
+@Isolated("One test looks at all threads of the JVM, and other classes start members too")
 class EmbeddedZooKeeperTest {
     private final String uri = Stream.generate(() -> "127.0.0.1:" + FreePorts.range(3))
             .limit(3)
@@ -67,8 +69,12 @@ class EmbeddedZooKeeperTest {
         } finally {
             brokers.forEach(Broker::close);
         }
-        assertFalse(Thread.getAllStackTraces().keySet().stream()
-                .anyMatch(thread -> thread.getName().matches("QuorumPeer.*|.*coordination-server")));
+        assertEquals(
+                List.of(),
+                Thread.getAllStackTraces().keySet().stream()
+                        .map(Thread::getName)
+                        .filter(name -> name.matches("QuorumPeer.*|.*coordination-server"))
+                        .toList());
     }
 
     // R14b: the last leader stops without a quorum, so it cannot store anything then.
