@@ -26,26 +26,53 @@ import org.jspecify.annotations.Nullable;
  * offset is 10, the cursor is 60, and the list has A at 10 and B at 57. However many records pile up behind A, the text
  * does not grow.
  *
- * <p>The checksum covers the topic's id, the partition and the committed offset. A restore may end the log at 50, and
- * producers then fill it up to 70. If the text still applied, the listener would skip the new records from 50 to 59.
- * But a restored topic has a new id, so the listener ignores the text and repeats from offset 10. The same holds if a
- * tool moves the offset and keeps its metadata. Within one topic, the cursor's leader epoch reveals lost records.
+ * <p>The checksum covers the topic's id, the partition and the committed offset. If a topic is created again and ends
+ * at 50, or a tool moves the offset and keeps its metadata, the listener would otherwise skip new records below 60. It
+ * ignores such a text, and repeats from the committed offset. Within one topic, the cursor's leader epoch reveals lost
+ * records.
+ *
+ * <p>Version 2 adds each key's {@link Wait}, and has room for more keys. A member of release 0.9 ignores it, so version
+ * 1 is written while that leaves out no more than a backoff.
  *
  * @param isMarked whether an owner that finds this must assume a crash; see {@link CrashSearch}
  */
 record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
-    /** So many keys fit into the metadata while the cursor is less than 2^49 offsets ahead. */
+    /** The most keys in version 1, which fit into 4,096 characters. A partition works on so many at once. */
     static final int KEYS_MAX = 256;
 
-    private static final String PREFIX = "tidemark.keys:1:";
-    private static final Pattern TEXT =
-            Pattern.compile("(" + Pattern.quote(PREFIX) + "(\\d{1,18}):(\\d{1,10}):([01]):([^:]+)):(\\p{XDigit}{8})");
+    /** The most keys that are listed besides those, because they sleep or have slept. */
+    static final int SLEEPERS_MAX = 3500;
 
-    /** A hash, the crashes, and a distance of up to ten bytes. */
-    private static final int KEY_BYTES_MAX = 15;
+    private static final int LENGTH_MAX = 65_535;
+    private static final String PREFIX = "tidemark.keys:";
+    private static final Pattern TEXT = Pattern.compile(
+            "(" + Pattern.quote(PREFIX) + "([12]):(\\d{1,18}):(\\d{1,10}):([01]):([^:]+)):(\\p{XDigit}{8})");
 
-    /** The first unfinished offset of a key, and the crashes during attempts at that record. */
-    record Key(int hash, long offset, int crashes) {}
+    /** A hash, the crashes, and four numbers of up to ten bytes. */
+    private static final int KEY_BYTES_MAX = 45;
+
+    /** The first unfinished offset of a key, the crashes during attempts at that record, and what it waits for. */
+    record Key(int hash, long offset, int crashes, Wait waits) {
+        Key(int hash, long offset, int crashes) {
+            this(hash, offset, crashes, Wait.NONE);
+        }
+    }
+
+    /**
+     * The failures of a key's first record.
+     *
+     * @param attempts the attempts that it has used
+     * @param delays the delays that it has begun
+     * @param skipsDelays whether an earlier record has used all delays, and none has succeeded since
+     * @param dueS the earliest time of its next attempt in epoch seconds, or 0 if that is unknown or it has not failed
+     */
+    record Wait(int attempts, int delays, boolean skipsDelays, long dueS) {
+        static final Wait NONE = new Wait(0, 0, false, 0);
+
+        boolean hasDelay() {
+            return delays > 0 || skipsDelays;
+        }
+    }
 
     /** Identifies the key of a record. Part of the stored format. Two keys with one hash merely take turns. */
     static int hashOf(byte @Nullable [] key, long offset) {
@@ -61,22 +88,48 @@ record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
     String encode(UUID topicId, int partition) {
         final List<Key> sorted = new ArrayList<>(keys);
         sorted.sort(Comparator.comparingLong(Key::offset).thenComparingInt(Key::hash));
+        final String text = encode(sorted, topicId, partition);
+        if (text.length() <= LENGTH_MAX) {
+            return text;
+        }
+        // The most keys are spread over billions of offsets. The next owner then tries each of them early.
+        sorted.replaceAll(key -> new Key(key.hash, key.offset, key.crashes));
+        return encode(sorted, topicId, partition);
+    }
+
+    private String encode(List<Key> sorted, UUID topicId, int partition) {
+        final boolean hasWaits = sorted.size() > KEYS_MAX || sorted.stream().anyMatch(key -> key.waits.hasDelay());
+        final ByteBuffer out = ByteBuffer.allocate(KEY_BYTES_MAX * (sorted.size() + 1));
+        // Each time is stored as its distance from the second before the earliest.
+        final long baseS = sorted.stream()
+                        .mapToLong(key -> key.waits.dueS)
+                        .filter(dueS -> dueS > 0)
+                        .min()
+                        .orElse(1)
+                - 1;
+        if (hasWaits) {
+            putNumber(out, baseS);
+        }
         final long first = sorted.get(0).offset;
-        final ByteBuffer out = ByteBuffer.allocate(KEY_BYTES_MAX * sorted.size());
         long previous = first;
         for (Key key : sorted) {
             out.putInt(key.hash).put((byte) Math.min(key.crashes, Byte.MAX_VALUE));
-            putDistance(out, key.offset - previous);
+            putNumber(out, key.offset - previous);
             previous = key.offset;
+            if (hasWaits) {
+                putNumber(out, key.waits.attempts);
+                putNumber(out, 2L * key.waits.delays + (key.waits.skipsDelays ? 1 : 0));
+                putNumber(out, Math.max(0, key.waits.dueS - baseS));
+            }
         }
         final String list = Base64.getEncoder().encodeToString(Arrays.copyOf(out.array(), out.position()));
-        final String body =
-                PREFIX + cursor.offset() + ":" + cursor.leaderEpoch() + ":" + (isMarked ? 1 : 0) + ":" + list;
+        final String body = PREFIX + (hasWaits ? 2 : 1) + ":" + cursor.offset() + ":" + cursor.leaderEpoch() + ":"
+                + (isMarked ? 1 : 0) + ":" + list;
         return body + ":" + checksum(body, topicId, partition, first);
     }
 
-    private static void putDistance(ByteBuffer out, long distance) {
-        long rest = distance;
+    private static void putNumber(ByteBuffer out, long number) {
+        long rest = number;
         for (; rest > 0x7f; rest >>>= 7) {
             out.put((byte) (rest | 0x80));
         }
@@ -92,39 +145,48 @@ record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
     /** Returns null for any other text, and for one that was written for another topic, partition or offset. */
     static @Nullable Progress decode(OffsetAndMetadata committed, UUID topicId, int partition) {
         final Matcher text = TEXT.matcher(committed.metadata());
-        if (!text.matches() || !text.group(6).equals(checksum(text.group(1), topicId, partition, committed.offset()))) {
+        if (!text.matches() || !text.group(7).equals(checksum(text.group(1), topicId, partition, committed.offset()))) {
             return null;
         }
         try {
+            final boolean hasWaits = text.group(2).equals("2");
             final OffsetAndMetadata cursor =
-                    new OffsetAndMetadata(Long.parseLong(text.group(2)), Integer.parseInt(text.group(3)), "");
-            final ByteBuffer in = ByteBuffer.wrap(Base64.getDecoder().decode(text.group(5)));
+                    new OffsetAndMetadata(Long.parseLong(text.group(3)), Integer.parseInt(text.group(4)), "");
+            final ByteBuffer in = ByteBuffer.wrap(Base64.getDecoder().decode(text.group(6)));
+            final long baseS = hasWaits ? getNumber(in) : 0;
             final List<Key> keys = new ArrayList<>();
             final Set<Integer> hashes = new HashSet<>();
             long offset = committed.offset();
             while (in.hasRemaining()) {
                 final int hash = in.getInt();
                 final int crashes = in.get();
-                offset += getDistance(in);
+                offset += getNumber(in);
                 if (!hashes.add(hash) || offset < committed.offset() || offset > cursor.offset()) {
                     return null;
                 }
-                keys.add(new Key(hash, offset, crashes));
+                keys.add(new Key(hash, offset, crashes, hasWaits ? getWait(in, baseS) : Wait.NONE));
             }
-            return keys.size() > KEYS_MAX
+            return keys.size() > KEYS_MAX + (hasWaits ? SLEEPERS_MAX : 0)
                     ? null
-                    : new Progress(cursor, keys, text.group(4).equals("1"));
+                    : new Progress(cursor, keys, text.group(5).equals("1"));
         } catch (IllegalArgumentException | BufferUnderflowException malformed) {
             return null;
         }
     }
 
-    private static long getDistance(ByteBuffer in) {
-        long distance = 0;
+    private static Wait getWait(ByteBuffer in, long baseS) {
+        final int attempts = (int) getNumber(in);
+        final int delays = (int) getNumber(in);
+        final long distanceS = getNumber(in);
+        return new Wait(attempts, delays / 2, delays % 2 == 1, distanceS == 0 ? 0 : baseS + distanceS);
+    }
+
+    private static long getNumber(ByteBuffer in) {
+        long number = 0;
         for (int shift = 0, digit = -1; digit < 0; shift += 7) {
             digit = in.get();
-            distance |= (digit & 0x7fL) << shift;
+            number |= (digit & 0x7fL) << shift;
         }
-        return distance;
+        return number;
     }
 }
