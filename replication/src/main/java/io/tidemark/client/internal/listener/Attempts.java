@@ -86,6 +86,11 @@ final class Attempts<T> {
         return taken;
     }
 
+    /** Makes the last error a temporary one. For the dispatcher, after the end of the turn. */
+    void excuse() {
+        cause = Retry.Cause.TEMPORARY;
+    }
+
     /** Returns the number of records in the last attempt. */
     int size() {
         return size;

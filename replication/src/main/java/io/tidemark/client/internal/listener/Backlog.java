@@ -9,7 +9,6 @@ import io.tidemark.log.TopicPartition;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,13 +38,13 @@ final class Backlog {
             Turn.Context shared,
             ListenerReport report,
             Function<String, @Nullable TopicDescription> topics,
-            IntSupplier keysMax) {
+            KeyBudget keyBudget) {
         final Turn.Context context = shared.forPartition(name);
         this.name = name;
         this.holdsCopies = context.settings().holdsCopies();
         this.topics = topics;
         this.ordering = context.settings().isOrderedByKey()
-                ? new KeyOrdering(name, context, report, topics, keysMax)
+                ? new KeyOrdering(name, context, report, topics, keyBudget)
                 : new PartitionOrdering(name, context, report);
     }
 

@@ -15,6 +15,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -24,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * Only the dispatcher's thread uses it, except where noted.
  */
 final class Backlogs implements RecordHandler {
-    /** What the error of a failing key may take, with its stack trace and causes. */
-    private static final long FAILURE_BYTES = 4096;
-
     private static final long PARTITION_BYTES_MIN = 64 * 1024;
     private static final long PARTITION_BYTES_MAX = 4 * 1024 * 1024;
 
@@ -44,6 +42,7 @@ final class Backlogs implements RecordHandler {
     private final Function<String, @Nullable TopicDescription> topics;
     private final WorkerTasks tasks;
     private final long excessBytesMax;
+    private final KeyBudget keyBudget;
 
     /** Also has revoked partitions, whose abandoned turn must end before they get another. */
     private final Map<TopicPartition, Backlog> known = new HashMap<>();
@@ -70,17 +69,17 @@ final class Backlogs implements RecordHandler {
     /** The turns that are running or could begin. */
     private long busy;
 
-    private int keysMax = Progress.KEYS_MAX;
-
     Backlogs(
             Turn.Context context,
             ListenerReport report,
             Function<String, @Nullable TopicDescription> topics,
-            long heapBytes) {
+            long heapBytes,
+            AtomicInteger clientSlept) {
         this.excessBytesMax = context.settings().isOrderedByKey() ? heapBytes / 4 : Long.MAX_VALUE;
         this.context = context;
         this.report = report;
         this.topics = topics;
+        this.keyBudget = new KeyBudget(context.settings().workers(), heapBytes, clientSlept, context.clock().nanoTime());
         this.tasks = new WorkerTasks(context.settings(), report);
     }
 
@@ -116,7 +115,7 @@ final class Backlogs implements RecordHandler {
         consumer = owner;
         assigned = partitions.stream()
                 .map(name ->
-                        known.computeIfAbsent(name, key -> new Backlog(name, context, report, topics, () -> keysMax)))
+                        known.computeIfAbsent(name, key -> new Backlog(name, context, report, topics, keyBudget)))
                 .toList();
         assigned.forEach(backlog -> backlog.onAssigned(owner));
         places.clear();
@@ -234,7 +233,7 @@ final class Backlogs implements RecordHandler {
             failingKeys += ordering.failingKeys();
             waitNs = Math.min(waitNs, ordering.waitNs(nowNs));
         }
-        keysMax = keysMax(failingKeys);
+        keyBudget.limit(shareBytes, assigned.size(), failingKeys, busy);
         final long limitBytes = limitBytes();
         for (Backlog backlog : all) {
             backlog.limit(limitBytes, nowNs);
@@ -251,13 +250,6 @@ final class Backlogs implements RecordHandler {
      */
     private long limitBytes() {
         return usedBytes >= shareBytes && !isFull() ? 2 : partitionBytes;
-    }
-
-    /** In an outage, 256 errors for each of 100 partitions would take 100 MiB. So they get as much as the records. */
-    private int keysMax(long failingKeys) {
-        final long allowed = Math.max(Progress.KEYS_MAX, shareBytes / FAILURE_BYTES);
-        final long share = Math.max(1, allowed / Math.max(1, assigned.size()));
-        return (int) (failingKeys < allowed ? Progress.KEYS_MAX : Math.min(Progress.KEYS_MAX, share));
     }
 
     /** Commits these partitions at once. */

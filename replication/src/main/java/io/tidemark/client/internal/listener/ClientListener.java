@@ -99,7 +99,10 @@ final class ClientListener {
     }
 
     long waiting() {
-        return dispatcher.retries().waiting();
+        return dispatcher.retries().waiting()
+                + backlogs().assigned().stream()
+                        .mapToLong(backlog -> backlog.ordering().delayedKeys())
+                        .sum();
     }
 
     void addMetrics(SnapshotBuilder snapshot) {

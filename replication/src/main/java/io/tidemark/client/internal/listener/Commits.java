@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 final class Commits {
     private static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** The interval grows with the longest metadata, so that a partition commits at most so much in each. */
+    private static final int LENGTH_PER_INTERVAL = 4096;
+
     private final ListenerReport report;
     private final Map<TopicPartition, OffsetAndMetadata> stored = new HashMap<>();
     private @Nullable CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> inFlight;
@@ -43,7 +46,13 @@ final class Commits {
         dueNs = nowNs + INTERVAL_NS;
         if (inFlight == null || inFlight.isDone()) {
             finish(nowNs);
-            start(consumer, backlogs.committable(false));
+            final Map<TopicPartition, OffsetAndMetadata> offsets = backlogs.committable(false);
+            final int longest = offsets.values().stream()
+                    .mapToInt(offset -> offset.metadata().length())
+                    .max()
+                    .orElse(0);
+            dueNs += longest / LENGTH_PER_INTERVAL * INTERVAL_NS;
+            start(consumer, offsets);
         }
         return inFlight == null ? Deadlines.FOREVER_NS : INTERVAL_NS;
     }

@@ -78,7 +78,7 @@ final class Dispatcher implements RetryTopics.Watcher {
         final Turn.Context context =
                 new Turn.Context(settings, handling, outputs, deadLetters, retries, clock, this::signal);
         this.backlogs =
-                new Backlogs(context, report, owner::topic, Runtime.getRuntime().maxMemory());
+                new Backlogs(context, report, owner::topic, Runtime.getRuntime().maxMemory(), owner.sleptKeys());
         this.scheduler = new Scheduler(backlogs, context, executor, commits, owner.isolation());
         this.consumer = owner.client().consumer(settings.consumer());
     }

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,10 +37,6 @@ final class KeyOrdering implements Ordering {
     private final ListenerSettings settings;
     private final ListenerReport report;
     private final Function<String, @Nullable TopicDescription> topics;
-
-    /** The most open keys, which is less than usual while the listener has too many that fail. */
-    private final IntSupplier keysMax;
-
     private final Cursor cursor = new Cursor();
     private final OpenKeys keys;
     private final Scans scans;
@@ -75,14 +70,13 @@ final class KeyOrdering implements Ordering {
             Turn.Context context,
             ListenerReport report,
             Function<String, @Nullable TopicDescription> topics,
-            IntSupplier keysMax) {
+            KeyBudget budget) {
         this.name = name;
         this.context = context;
         this.settings = context.settings();
         this.report = report;
         this.topics = topics;
-        this.keysMax = keysMax;
-        this.keys = new OpenKeys(() -> new RecordQueue(name, context, report), CrashSearch.none(settings));
+        this.keys = new OpenKeys(() -> new RecordQueue(name, context, report), settings, budget, context.clock().nanoTime());
         this.scans = new Scans(name, context, report, keys, cursor);
     }
 
@@ -124,9 +118,11 @@ final class KeyOrdering implements Ordering {
         for (Progress.Key unfinished : stored.keys()) {
             final long offset = unfinished.offset();
             final OpenKey key = keys.open(unfinished.hash(), offset, nowNs);
+            key.end = cursor.offset();
             key.missFrom(
                     new OffsetAndMetadata(offset, offset == committed.offset() ? committed.leaderEpoch() : -1, ""));
-            keys.update(key, nowNs);
+            key.queue.restore(unfinished.waits(), offset, nowNs);
+            keys.takeOver(key, stored.keys().size(), nowNs);
         }
         consumer().seek(name, cursor.end());
     }
@@ -166,7 +162,7 @@ final class KeyOrdering implements Ordering {
     }
 
     private boolean hasCopiesToFinish() {
-        return keys.bytes() > 0 || (cursor.size() > 0 && mayOpenKey());
+        return keys.bytes() > 0 || (cursor.size() > 0 && keys.mayOpen());
     }
 
     private void dropLost(OffsetAndMetadata start, long nowNs) {
@@ -184,6 +180,12 @@ final class KeyOrdering implements Ordering {
 
     @Override
     public boolean onOutOfRange(OffsetOutOfRangeException failure, long nowNs) {
+        final OffsetAndMetadata position = needsCommitted ? consumer().positionWithEpoch(name) : null;
+        if (position != null && position.offset() < failure.logStartOffset()) {
+            // Only the progress tells whether the deleted records were below the cursor. If not, this fails again.
+            consumer().seek(name, position);
+            return true;
+        }
         return scans.onOutOfRange(failure, nowNs);
     }
 
@@ -225,15 +227,7 @@ final class KeyOrdering implements Ordering {
 
     /** Returns whether the cursor can pass a record of this key, which is null if it is not open. */
     private boolean accepts(@Nullable OpenKey key) {
-        return key == null ? mayOpenKey() : key.missingFrom != null || !keys.isCrowded();
-    }
-
-    private boolean mayOpenKey() {
-        return keys.size() < keysMax.getAsInt();
-    }
-
-    private boolean mayFail() {
-        return keys.failing() < keysMax.getAsInt();
+        return key == null ? keys.mayOpen() : !key.takesRecords() || !keys.isCrowded();
     }
 
     @Override
@@ -255,7 +249,7 @@ final class KeyOrdering implements Ordering {
     private @Nullable OpenKey nextKey(boolean mayRetry, long nowNs) {
         final boolean retries = mayRetry && keys.hasRetry(nowNs) && !(lastWasRetry && has(Work.NEW, nowNs));
         lastWasRetry = retries;
-        if (retries || !mayFail()) {
+        if (retries || !keys.mayFail()) {
             return retries ? keys.takeRetry(nowNs) : null;
         }
         while (keys.readyCount() == 0 && pass(nowNs)) {
@@ -276,8 +270,12 @@ final class KeyOrdering implements Ordering {
             return false;
         }
         final OpenKey key = known == null ? keys.open(hash, record.offset(), nowNs) : known;
-        if (key.missingFrom == null) {
+        key.end = record.offset() + 1;
+        if (key.takesRecords()) {
             key.queue.add(record);
+            keys.update(key, nowNs);
+        } else if (key.missingFrom == null) {
+            key.missFrom(cursor.position());
             keys.update(key, nowNs);
         }
         cursor.pass();
@@ -292,7 +290,7 @@ final class KeyOrdering implements Ordering {
 
     @Override
     public int workersWanted(long nowNs) {
-        return mayFail() ? keys.readyCount() + (mayPass(nowNs) ? cursor.size() : 0) : 0;
+        return keys.mayFail() ? keys.readyCount() + (mayPass(nowNs) ? cursor.size() : 0) : 0;
     }
 
     @Override
@@ -302,13 +300,14 @@ final class KeyOrdering implements Ordering {
 
     @Override
     public void tidy(Limits limits, long nowNs) {
+        keys.wake(nowNs);
         keys.limit(limits.bytesMax() / 2, nowNs);
         if (pendingLoss != null && !hasCopiesToFinish()) {
             dropLost(pendingLoss, nowNs);
             pendingLoss = null;
             consumer().seek(name, cursor.end());
         }
-        final boolean isBlocked = cursor.size() > 0 && !mayOpenKey() && nowNs - movedNs >= BLOCKED_NS;
+        final boolean isBlocked = cursor.size() > 0 && !keys.mayOpen() && nowNs - movedNs >= BLOCKED_NS;
         if (pendingLoss == null && !isHalted) {
             if (limits.isShort()) {
                 freeStalled(isBlocked, nowNs);
@@ -317,7 +316,7 @@ final class KeyOrdering implements Ordering {
         }
         openKeys = keys.size();
         // With 256 workers, slow handlers alone can keep the most keys open. That is no failure.
-        reportBlocked(isBlocked && (!mayFail() || 2 * keys.failing() > keys.size()), nowNs);
+        reportBlocked(isBlocked && (!keys.mayFail() || 2 * keys.failing() > keys.size()), nowNs);
     }
 
     /**
@@ -399,6 +398,8 @@ final class KeyOrdering implements Ordering {
         }
         OffsetAndMetadata first = cursor.position();
         final List<Progress.Key> unfinished = new ArrayList<>();
+        final long nowNs = context.clock().nanoTime();
+        final long nowMs = context.retries().nowMs();
         boolean isExiting = false;
         for (OpenKey key : keys.all()) {
             final OffsetAndMetadata at = key.firstUnfinished();
@@ -407,11 +408,12 @@ final class KeyOrdering implements Ordering {
             isExiting |= exits;
             if (at != null) {
                 final int crashes = keys.search().crashesToStore(at.offset(), isLast && !exits ? null : turn);
-                unfinished.add(new Progress.Key(key.hash, at.offset(), crashes));
+                unfinished.add(new Progress.Key(key.hash, at.offset(), crashes, key.queue.waitAt(at.offset(), nowMs, nowNs)));
                 first = at.offset() < first.offset() ? at : first;
             }
         }
         finishedBelow = Math.min(passedBelow, first.offset());
+        keys.oldestOffset(first.offset());
         final String mark = isLast && !isExiting
                 ? keys.search().lastMetadata(first.offset(), !unfinished.isEmpty() || cursor.size() > 0)
                 : keys.search().metadata();
@@ -459,5 +461,10 @@ final class KeyOrdering implements Ordering {
     @Override
     public int failingKeys() {
         return keys.failing();
+    }
+
+    @Override
+    public long delayedKeys() {
+        return keys.delayed();
     }
 }

@@ -124,18 +124,14 @@ final class ListenerReport {
         }
     }
 
-    void onDelayed(Turn.Delayed failed, ListenerSettings stage, long nowNs) {
+    void onDelayed(ConsumedRecord failed, Retry retry, long delayMs, long nowNs) {
         failures.add(1);
         delayed.add(1);
         // These warnings must leave room for those about dead letters.
         if (lines < LINES_PER_PERIOD / 2 || Deadlines.passed(nowNs, periodEndNs)) {
-            final String details = record(failed.record(), failed.retry()) + ", delayMs="
-                    + stage.delaysMs().get(stage.nextDelay()) + traceId(failed.record());
-            warn(
-                    "a record has failed, and is tried again after a delay",
-                    details,
-                    failed.retry().delayedError(),
-                    nowNs);
+            final String details = record(failed, retry) + ", delayMs=" + delayMs + traceId(failed);
+            final Throwable error = retry.isDelayed() ? retry.delayedError() : retry.error();
+            warn("a record has failed, and is tried again after a delay", details, error, nowNs);
         }
     }
 
@@ -176,14 +172,16 @@ final class ListenerReport {
     }
 
     /** Never omitted, because the line is the only trace of the range. */
-    void onDeleted(TopicPartition name, long from, long to) {
+    void onDeleted(TopicPartition name, long from, long to, int keys) {
+        lost.add(keys);
         LOG.warn(
-                "records were deleted before a key could handle them, and it continues with the retained ones: {}{},"
-                        + " deletedFrom={}, deletedTo={}",
+                "records were deleted while their keys waited, and those keys continue with the retained ones: {}{},"
+                        + " deletedFrom={}, deletedTo={}, keys={}; keep the topic's records for longer than a key can fail",
                 settings.describe(),
                 position(name),
                 from,
-                to);
+                to,
+                keys);
     }
 
     private String record(ConsumedRecord record, Retry retry) {

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.listener;
 
+import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
@@ -71,6 +72,11 @@ record ListenerSettings(
             return stage;
         }
         return deadLetters == null ? delaysMs.size() - 1 : -1;
+    }
+
+    /** Returns whether the record waits for its delays in its key's queue, and not in the retry topic. */
+    boolean delaysInOrder(ConsumedRecord record) {
+        return isOrderedByKey && hasDelays() && !holdsCopies() && record.key() != null;
     }
 
     boolean delaysAfter(int attempt) {

@@ -13,6 +13,7 @@ import io.tidemark.log.TopicPartition;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,7 @@ public final class Listeners {
     private final List<ClientListener> open = new CopyOnWriteArrayList<>();
     private final Isolation isolation =
             new Isolation(nowNs -> open.stream().anyMatch(listener -> listener.isWorking(nowNs)));
+    private final AtomicInteger sleptKeys = new AtomicInteger();
     private boolean isClosed;
 
     public Listeners(Client client, ClientAgent agent, long limitBytes) {
@@ -62,6 +64,11 @@ public final class Listeners {
 
     Isolation isolation() {
         return isolation;
+    }
+
+    /** See {@link KeyBudget}. */
+    AtomicInteger sleptKeys() {
+        return sleptKeys;
     }
 
     Client client() {

@@ -1,24 +1,45 @@
 package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.OffsetAndMetadata;
+import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A key with unfinished records below the {@link Cursor}. The first of them are in its queue, and the others only in
- * the log. {@link OpenKeys} and {@link Scans} keep their state of the key here. Dispatcher's thread only.
+ * the log. {@link OpenKeys}, {@link Sleepers} and {@link Scans} keep their state of the key here. Dispatcher's thread
+ * only.
  */
 final class OpenKey {
+    /** Compares by difference, because times may wrap. */
+    static final Comparator<OpenKey> BY_RANK = (one, other) -> Long.signum(one.rank - other.rank);
+
+    /** See {@link Sleepers}. Only an awake key gets records behind its first. */
+    enum State {
+        AWAKE,
+        ASLEEP,
+        WOKEN
+    }
+
     final int hash;
     final RecordQueue queue;
 
-    /** The key's records from here to the cursor are not in memory. Null if all are. */
+    /** The key's records from here to {@link #end} are not in memory. Null if all are. */
     @Nullable
     OffsetAndMetadata missingFrom;
+
+    /** The key has no record from this offset to the cursor. */
+    long end;
+
+    State state = State.AWAKE;
+    boolean hasSlept;
+
+    /** When its first record first failed. */
+    long failingSinceNs;
 
     /** Whether the current scan has shown the key every record since {@link #missingFrom}. */
     boolean isScanning;
 
-    /** The number of the last scan that began for this key. */
+    /** The number of the last scan that has reached this key. */
     long lastScan;
 
     /** Whether the key is listed for a turn. It then has records and no turn. */
@@ -47,6 +68,29 @@ final class OpenKey {
         isScanning = false;
     }
 
+    /** Returns whether the cursor gives the key its next record. Otherwise that stays in the log. */
+    boolean takesRecords() {
+        return missingFrom == null && state == State.AWAKE;
+    }
+
+    /** Returns whether the key has nothing to run, although records of it are missing. */
+    boolean needsScan(long turnNs, long nowNs) {
+        return queue.isEmpty() && mayJoinScan() && !isStalled(turnNs, nowNs);
+    }
+
+    /** A key must stay missing while its turn has lost records, whose end would drop new ones too. */
+    boolean mayJoinScan() {
+        return !queue.hasLostRecords() && (state == State.AWAKE || (queue.isEmpty() && queue.turn() == null));
+    }
+
+    /** Notes that nothing is missing, if that is so. */
+    void checkMissing() {
+        if (missingFrom != null && missingFrom.offset() >= end && !queue.hasLostRecords()) {
+            missingFrom = null;
+            isScanning = false;
+        }
+    }
+
     /**
      * A running handler keeps its lost record until it returns, and the key is missing from the position of the loss
      * meanwhile. Suppose that the handler hangs in record 6, the log loses the records from 5 on, and a new record of
@@ -55,9 +99,7 @@ final class OpenKey {
      */
     void onRecordsLost(OffsetAndMetadata position) {
         queue.onRecordsLost(position.offset());
-        if (missingFrom != null && missingFrom.offset() >= position.offset()) {
-            missingFrom = null;
-        }
+        end = Math.min(end, position.offset());
         if (queue.hasLostRecords()) {
             missFrom(position);
         }

@@ -3,7 +3,9 @@ package io.tidemark.client.internal.listener;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.client.internal.listener.OpenKey.State;
 import io.tidemark.client.internal.support.Deadlines;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -20,8 +22,9 @@ import org.agrona.collections.Int2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open keys of a partition. Lists those that are ready for a turn, closes the finished ones, and keeps their
- * records within a limit. Dispatcher's thread only, except where noted.
+ * The open keys of a partition. Lists those that are ready for a turn, passes those that keep failing to the
+ * {@link Sleepers}, closes the finished ones, and keeps their records within a limit. Dispatcher's thread only, except
+ * where noted.
  *
  * <p>Suppose that the limit is 2 MiB, and 1 GiB follows the record at which key A hangs. If the cursor stopped at the
  * limit, all other keys would wait for A. Instead, A <em>forgets</em> its later records and keeps only the first of
@@ -34,20 +37,28 @@ final class OpenKeys {
     /** After a wait in vain, keys forget at once for this long. Otherwise 50 slow keys stop the cursor for 5 s. */
     private static final long IMPATIENCE_NS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Compares by difference, because times may wrap. */
-    private static final Comparator<OpenKey> BY_RANK = (one, other) -> Long.signum(one.rank - other.rank);
+    /** A key sleeps if its next attempt is this long after its first failure. The default attempts take less. */
+    private static final long AWAKE_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final Supplier<RecordQueue> newQueue;
+    private final ListenerSettings settings;
+    private final KeyBudget budget;
+    private final Sleepers sleepers;
+    private final Outage outage;
+
+    /** The keys that are not asleep. */
     private final Int2ObjectHashMap<OpenKey> open = new Int2ObjectHashMap<>(8, 0.5f, false);
 
     /** The queues of the last assignment that have used attempts, or whose abandoned turn has not ended. */
     private final Map<Integer, RecordQueue> former = new HashMap<>();
 
-    // A key that has records and no turn is in one of these three.
-    private final PriorityQueue<OpenKey> ready = new PriorityQueue<>(BY_RANK);
-    private final PriorityQueue<OpenKey> retrying = new PriorityQueue<>(BY_RANK);
-    private final PriorityQueue<OpenKey> suspects = new PriorityQueue<>(BY_RANK);
+    // A key that has records and no turn is in one of these four, unless it is asleep.
+    private final PriorityQueue<OpenKey> ready = new PriorityQueue<>(OpenKey.BY_RANK);
+    private final PriorityQueue<OpenKey> retrying = new PriorityQueue<>(OpenKey.BY_RANK);
+    private final PriorityQueue<OpenKey> woken = new PriorityQueue<>(OpenKey.BY_RANK);
+    private final PriorityQueue<OpenKey> suspects = new PriorityQueue<>(OpenKey.BY_RANK);
 
+    /** Those of the keys that are not asleep. */
     private final Set<OpenKey> missing = new LinkedHashSet<>();
 
     /** Any thread may read it. */
@@ -67,9 +78,29 @@ final class OpenKeys {
 
     private boolean hasWaitedInVain;
 
-    OpenKeys(Supplier<RecordQueue> newQueue, CrashSearch search) {
+    /** Whether a scan waits for memory, and until when. */
+    private boolean isScanWaiting;
+
+    private long scanPatienceEndNs;
+
+    /** The first unfinished offset of the partition, as of the last commit. */
+    private long oldestOffset;
+
+    OpenKeys(Supplier<RecordQueue> newQueue, ListenerSettings settings, KeyBudget budget, long nowNs) {
         this.newQueue = newQueue;
-        this.search = search;
+        this.settings = settings;
+        this.budget = budget;
+        this.sleepers = new Sleepers(budget, nowNs);
+        this.outage = new Outage(budget);
+        this.search = CrashSearch.none(settings);
+    }
+
+    Sleepers sleepers() {
+        return sleepers;
+    }
+
+    void oldestOffset(long value) {
+        oldestOffset = value;
     }
 
     CrashSearch search() {
@@ -80,8 +111,11 @@ final class OpenKeys {
         search = value;
     }
 
-    Collection<OpenKey> all() {
-        return open.values();
+    /** Returns a copy. */
+    List<OpenKey> all() {
+        final List<OpenKey> all = new ArrayList<>(open.values());
+        all.addAll(sleepers.all());
+        return all;
     }
 
     Collection<OpenKey> missing() {
@@ -90,11 +124,34 @@ final class OpenKeys {
 
     @Nullable
     OpenKey get(int hash) {
-        return open.get(hash);
+        final OpenKey key = open.get(hash);
+        return key == null ? sleepers.get(hash) : key;
     }
 
     int size() {
-        return open.size();
+        return open.size() + sleepers.all().size();
+    }
+
+    /** Returns whether there is a place for one more key, and room for it in the {@link Progress}. */
+    boolean mayOpen() {
+        return size() - sleepers.slept() < budget.keysMax() && size() < Progress.KEYS_MAX + Progress.SLEEPERS_MAX;
+    }
+
+    /** Returns whether there is memory for the error of one more key. */
+    boolean mayFail() {
+        return failingAwake() < budget.keysMax();
+    }
+
+    private int failingAwake() {
+        return failing.size() - sleepers.all().size() - sleepers.wokenCount();
+    }
+
+    /** Returns the number of keys that wait for a delay. Thread-safe. */
+    long delayed() {
+        return failing.stream()
+                .map(RecordQueue::retry)
+                .filter(retry -> retry != null && retry.isInDelay())
+                .count();
     }
 
     /** Thread-safe. */
@@ -118,12 +175,28 @@ final class OpenKeys {
         return idleBytesMax;
     }
 
-    long freeBytes() {
-        return idleBytesMax - idleBytes;
+    boolean hasRoom() {
+        return idleBytes < idleBytesMax;
     }
 
-    boolean hasRoom() {
-        return freeBytes() > 0;
+    /** A quarter stays free for the cursor, so that a scan makes no key forget records. */
+    boolean isFullForScan() {
+        return idleBytes >= idleBytesMax - idleBytesMax / 4;
+    }
+
+    /** Woken keys can wait long for a worker, so they get a quarter of the memory. */
+    boolean hasRoomForWoken() {
+        return hasRoom() && sleepers.wokenHoldLessThan(idleBytesMax / 4);
+    }
+
+    /** Returns whether a scan may begin. It waits for half of the memory, which keys must forget if it waits long. */
+    boolean makeRoomForScan(long nowNs) {
+        scanPatienceEndNs = isScanWaiting ? scanPatienceEndNs : nowNs + PATIENCE_NS;
+        isScanWaiting = idleBytes > idleBytesMax / 2 && !Deadlines.passed(nowNs, scanPatienceEndNs);
+        if (!isScanWaiting) {
+            freeHalf(nowNs);
+        }
+        return !isScanWaiting && hasRoom();
     }
 
     /** Returns whether the cursor must wait before it gives a key a further record. */
@@ -138,26 +211,47 @@ final class OpenKeys {
         open.put(hash, key);
         key.queue.forgetRetryUnlessAt(offset);
         key.queue.countCrashes(search, offset, nowNs);
+        key.failingSinceNs = nowNs;
         return key;
+    }
+
+    /** Like {@link #update}, for one of so many keys that a former owner has left. */
+    void takeOver(OpenKey key, int count, long nowNs) {
+        final Retry retry = key.queue.retry();
+        if (count > Progress.KEYS_MAX) {
+            sleepers.admit(key);
+        }
+        if (retry != null && search.crashesAt(retry.offset()) == 0 && maySleep(key, retry)) {
+            key.failingSinceNs = nowNs - Sleepers.PAUSE_MAX_NS;
+            sleep(key, !retry.isInDelay(), nowNs);
+        }
+        update(key, nowNs);
     }
 
     /** Must follow each change of a key. Counts it, lists it for a turn, and closes it if it is finished. */
     void update(OpenKey key, long nowNs) {
         final RecordQueue queue = key.queue;
-        bytes += queue.bytes() - key.bytes;
-        idleBytes += queue.idleBytes() - key.idleBytes;
-        key.bytes = queue.bytes();
-        key.idleBytes = queue.idleBytes();
+        key.checkMissing();
+        final boolean isAsleep = key.state == State.ASLEEP;
+        final long keyBytes = isAsleep ? 0 : queue.bytes();
+        final long keyIdleBytes = isAsleep ? 0 : queue.idleBytes();
+        bytes += keyBytes - key.bytes;
+        idleBytes += keyIdleBytes - key.idleBytes;
+        key.bytes = keyBytes;
+        key.idleBytes = keyIdleBytes;
         final boolean isIdle = queue.turn() == null;
         running += (isIdle ? 0 : 1) - (key.isRunning ? 1 : 0);
         key.isRunning = !isIdle;
         final boolean isFinished = isIdle && queue.isEmpty() && key.missingFrom == null;
-        key.isMissing = setMember(missing, key, key.isMissing, key.missingFrom != null);
+        key.isMissing = setMember(missing, key, key.isMissing, key.missingFrom != null && !isAsleep);
         key.isFailing = setMember(failing, queue, key.isFailing, !isFinished && queue.retry() != null);
         if (isFinished) {
             open.remove(key.hash);
-        } else if (isIdle && !queue.isEmpty() && !key.isListed) {
-            final PriorityQueue<OpenKey> list = queue.isSuspect(search) ? suspects : key.isFailing ? retrying : ready;
+            sleepers.onClosed(key);
+            outage.onFinished(key);
+        } else if (isIdle && !queue.isEmpty() && !key.isListed && !isAsleep) {
+            final PriorityQueue<OpenKey> waiting = key.state == State.WOKEN ? woken : key.isFailing ? retrying : ready;
+            final PriorityQueue<OpenKey> list = queue.isSuspect(search) ? suspects : waiting;
             key.rank = list == ready ? queue.nextOffset() : nowNs + queue.backoffNs(nowNs);
             key.isListed = list.add(key);
         }
@@ -173,7 +267,7 @@ final class OpenKeys {
     }
 
     private void unlist(OpenKey key) {
-        if (key.isListed && !ready.remove(key) && !retrying.remove(key)) {
+        if (key.isListed && !ready.remove(key) && !retrying.remove(key) && !woken.remove(key)) {
             suspects.remove(key);
         }
         key.isListed = false;
@@ -184,12 +278,12 @@ final class OpenKeys {
     }
 
     boolean hasRetry(long nowNs) {
-        return dueInNs(retrying, nowNs) == 0;
+        return dueInNs(retrying, nowNs) == 0 || (!woken.isEmpty() && budget.mayProbe(nowNs));
     }
 
     /** Returns how long it is until a backoff ends. */
     long backoffNs(long nowNs) {
-        return Math.min(dueInNs(retrying, nowNs), dueInNs(suspects, nowNs));
+        return Math.min(Math.min(dueInNs(retrying, nowNs), dueInNs(suspects, nowNs)), sleepers.dueInNs(nowNs));
     }
 
     private static long dueInNs(PriorityQueue<OpenKey> list, long nowNs) {
@@ -204,7 +298,14 @@ final class OpenKeys {
 
     @Nullable
     OpenKey takeRetry(long nowNs) {
-        return hasRetry(nowNs) ? take(retrying) : null;
+        if (dueInNs(retrying, nowNs) == 0) {
+            return take(retrying);
+        }
+        final OpenKey key = budget.mayProbe(nowNs) ? take(woken) : null;
+        if (key != null) {
+            budget.beginProbe(key, nowNs);
+        }
+        return key;
     }
 
     @Nullable
@@ -226,8 +327,82 @@ final class OpenKeys {
         final OpenKey key = open.get(hash);
         if (key == null) {
             Objects.requireNonNull(former.get(hash)).endTurn(ended, search, nowNs);
-        } else {
+        } else if (ended.isAbandoned()) {
             key.queue.endTurn(ended, search, nowNs);
+            update(key, nowNs);
+        } else {
+            applyTurn(key, ended, nowNs);
+            update(key, nowNs);
+        }
+    }
+
+    private void applyTurn(OpenKey key, Turn ended, long nowNs) {
+        if (ended.finished() > 0 && (key.state == State.WOKEN || outage.isFront(key))) {
+            sleepers.onRecovered(nowNs);
+        }
+        sleepers.remove(key);
+        budget.onEnded(ended, nowNs);
+        final boolean isExcused = settings.deadLetters() != null
+                && !settings.hasDelays()
+                && !settings.holdsCopies()
+                && outage.excuses(key, ended, nowNs);
+        if (isExcused) {
+            ended.attempts().excuse();
+        }
+        key.queue.endTurn(ended, search, nowNs);
+        key.failingSinceNs = ended.finished() > 0 || !ended.isRetry() ? nowNs : key.failingSinceNs;
+        final Retry retry = key.queue.retry();
+        if (retry == null) {
+            outage.onFinished(key);
+        } else if (isExcused && outage.isFront(key)) {
+            key.queue.retryAt(nowNs + settings.backoffNs());
+        } else if ((isExcused || needsSleep(key, retry)) && !outage.isFront(key) && maySleep(key, retry)) {
+            if (retry.isEndless()) {
+                key.queue.retryAt(retry.dueNs() + sleepers.extraPauseNs(nowNs - key.failingSinceNs));
+            }
+            // The record has not ended the process. It would otherwise run in isolation for days.
+            search.onTemporaryError(retry.offset());
+            sleep(key, retry.isEndless(), nowNs);
+        }
+    }
+
+    /** Failing keys leave half of the places to the others. */
+    private boolean needsSleep(OpenKey key, Retry retry) {
+        return retry.dueNs() - key.failingSinceNs >= AWAKE_NS || 2 * failingAwake() >= budget.keysMax();
+    }
+
+    /** A dead letter needs its error, and the copies in the retry topic have had their wait. */
+    private boolean maySleep(OpenKey key, Retry retry) {
+        return !retry.isDead(settings)
+                && !retry.isDelayed()
+                && !settings.holdsCopies()
+                && key.queue.turn() == null
+                && sleepers.hasRoomFor(key);
+    }
+
+    private void sleep(OpenKey key, boolean mayWakeEarly, long nowNs) {
+        final RecordQueue queue = key.queue;
+        final int kept = !queue.isEmpty() && budget.hasRoomForRecord(queue.nextBytes()) ? 1 : 0;
+        if (queue.size() > kept) {
+            key.missFrom(queue.forgetAfter(kept));
+        }
+        key.isScanning = false;
+        // The status shows the oldest.
+        if (!budget.hasRoomForError() && Objects.requireNonNull(queue.retry()).offset() > oldestOffset) {
+            queue.forgetError();
+        }
+        open.remove(key.hash);
+        sleepers.add(key, mayWakeEarly, nowNs);
+    }
+
+    /** Wakes the sleepers that are due, as far as there is room for them. */
+    void wake(long nowNs) {
+        while (!isCrowded()) {
+            final OpenKey key = sleepers.wakeNext(idleBytesMax / 4, nowNs);
+            if (key == null) {
+                return;
+            }
+            open.put(key.hash, key);
             update(key, nowNs);
         }
     }
@@ -240,8 +415,15 @@ final class OpenKeys {
             hasWaitedInVain &= nowNs - patienceEndNs < IMPATIENCE_NS;
             patienceEndNs = hasWaitedInVain ? patienceEndNs : nowNs + PATIENCE_NS;
         }
-        while (isCrowded && idleBytes > bytesMax / 2 && Deadlines.passed(nowNs, patienceEndNs)) {
+        if (isCrowded && idleBytes > bytesMax / 2 && Deadlines.passed(nowNs, patienceEndNs)) {
             hasWaitedInVain = true;
+            freeHalf(nowNs);
+        }
+        isCrowded &= idleBytes > bytesMax / 2;
+    }
+
+    private void freeHalf(long nowNs) {
+        while (idleBytes > idleBytesMax / 2) {
             final OpenKey largest = open.values().stream()
                     .filter(key -> key.queue.size() > recordsNeeded(key, nowNs))
                     .max(Comparator.comparingLong(key -> key.idleBytes))
@@ -252,7 +434,6 @@ final class OpenKeys {
             }
             forget(largest, largest.isStalled(PATIENCE_NS, nowNs) ? 0 : largest.queue.size() / 2, nowNs);
         }
-        isCrowded &= idleBytes > bytesMax / 2;
     }
 
     /** A key that could begin a turn keeps its first record. Otherwise it would be read again and again. */
@@ -279,17 +460,36 @@ final class OpenKeys {
 
     /** The log has lost the records from a position on, where the cursor now is. */
     void onRecordsLost(OffsetAndMetadata position, long nowNs) {
-        for (OpenKey key : List.copyOf(open.values())) {
+        for (OpenKey key : all()) {
             unlist(key);
+            final OffsetAndMetadata first = key.firstUnfinished();
+            final Retry retry = key.queue.retry();
+            if (first == null || retry == null || Math.max(first.offset(), retry.offset()) >= position.offset()) {
+                sleepers.remove(key);
+                open.put(key.hash, key);
+            }
             key.onRecordsLost(position);
             update(key, nowNs);
         }
     }
 
+    /** Gives up the missing records below an offset, which are deleted. Returns the number of keys that had some. */
+    int skipTo(long offset, long nowNs) {
+        int count = 0;
+        for (OpenKey key : all()) {
+            if (key.missingFrom != null && key.missingFrom.offset() < offset) {
+                key.missingFrom = new OffsetAndMetadata(offset);
+                update(key, nowNs);
+                count++;
+            }
+        }
+        return count;
+    }
+
     /** Closes all keys. A key that opens again gets its attempts back, and waits for its abandoned turn. */
     void clear() {
         former.values().removeIf(queue -> queue.turn() == null);
-        for (OpenKey key : open.values()) {
+        for (OpenKey key : all()) {
             key.queue.clear();
             if (key.queue.turn() != null || key.queue.retry() != null) {
                 former.put(key.hash, key.queue);
@@ -298,6 +498,9 @@ final class OpenKeys {
         open.clear();
         ready.clear();
         retrying.clear();
+        woken.clear();
+        sleepers.clear();
+        outage.clear();
         suspects.clear();
         missing.clear();
         failing.clear();

@@ -130,4 +130,9 @@ interface Ordering {
     default int failingKeys() {
         return 0;
     }
+
+    /** Returns the keys whose first record waits for a delay in this partition. Thread-safe. */
+    default long delayedKeys() {
+        return 0;
+    }
 }

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,9 @@ final class RecordQueue {
 
     /** The leader epoch of that retry's record, or -1. After a loss, another record can have the same offset. */
     private int retryEpoch = -1;
+
+    /** See {@link Retry#afterInOrder}. */
+    private boolean skipsDelays;
 
     private volatile @Nullable Head head;
     private volatile long finishedBelow;
@@ -139,6 +143,49 @@ final class RecordQueue {
         }
     }
 
+    /** Returns what the next owner must know about the first record, which is at the offset. */
+    Progress.Wait waitAt(long offset, long nowMs, long nowNs) {
+        final Retry failed = retry;
+        if (failed == null || failed.offset() != offset) {
+            return skipsDelays ? new Progress.Wait(0, 0, true, 0) : Progress.Wait.NONE;
+        }
+        // Rounded up, because a delay is a minimum.
+        final long dueS = (nowMs + TimeUnit.NANOSECONDS.toMillis(failed.dueNs() - nowNs) + 2) / 1000 + 1;
+        return new Progress.Wait(failed.attempts(), failed.delays(), skipsDelays, dueS);
+    }
+
+    /**
+     * Continues what a former owner has stored about the record at the offset. It waits no longer than its delay now
+     * is, even if that owner's clock was an hour ahead.
+     */
+    void restore(Progress.Wait wait, long offset, long nowNs) {
+        final Retry known = retry;
+        skipsDelays = wait.skipsDelays();
+        if (wait.dueS() > 0 && (known == null || known.delays() < wait.delays())) {
+            final int delay = Math.min(wait.delays(), settings.delaysMs().size()) - 1;
+            final long maxNs = delay < 0
+                    ? Sleepers.PAUSE_MAX_NS
+                    : TimeUnit.MILLISECONDS.toNanos(settings.delaysMs().get(delay));
+            final long leftMs = TimeUnit.SECONDS.toMillis(wait.dueS()) - context.retries().nowMs();
+            retry = Retry.stored(offset, wait, known, nowNs + Math.min(maxNs, TimeUnit.MILLISECONDS.toNanos(leftMs)));
+            retryEpoch = -1;
+        }
+    }
+
+    /** Moves the next attempt of the first record, which has failed. */
+    void retryAt(long dueNs) {
+        retry = Objects.requireNonNull(retry).dueAt(dueNs);
+    }
+
+    void forgetError() {
+        retry = Objects.requireNonNull(retry).withoutError();
+    }
+
+    /** Returns the memory of the first record that no turn has. */
+    long nextBytes() {
+        return RecordSizes.of(records.get(0));
+    }
+
     /** Returns whether the next turn must run in {@link Isolation}. */
     boolean isSuspect(CrashSearch search) {
         return !records.isEmpty() && !isDead() && search.needsIsolation(nextOffset());
@@ -199,9 +246,10 @@ final class RecordQueue {
     private void dropLost() {
         records.removeIf(record -> record.offset() >= lostFrom);
         bytes = bytesOf(records);
+        final Retry waiting = retry;
         if (records.isEmpty()) {
             passed = null;
-            retry = null;
+            retry = waiting != null && waiting.offset() < lostFrom ? waiting : null;
         }
         lostFrom = NO_LOSS;
     }
@@ -377,11 +425,13 @@ final class RecordQueue {
         if (finished > 0) {
             final Retry previous = retry;
             retry = null;
+            skipsDelays = ended.isDeadLetter() && (skipsDelays || Objects.requireNonNull(previous).delays() > 0);
             passed = Positions.after(taken, finished);
             finishedBelow = taken.get(finished - 1).offset() + 1;
             final List<Turn.Delayed> stored = ended.sendFailure() == null ? ended.delayed() : List.of();
             for (int i = 0; i < stored.size(); i++) {
-                report.onDelayed(stored.get(i), settings, nowNs);
+                final long delayMs = settings.delaysMs().get(settings.nextDelay());
+                report.onDelayed(stored.get(i).record(), stored.get(i).retry(), delayMs, nowNs);
             }
             report.onFinished(taken.get(0), finished - stored.size(), ended.isDeadLetter() ? previous : null, nowNs);
         }
@@ -431,9 +481,20 @@ final class RecordQueue {
 
     private void fail(Retry.Cause cause, Throwable error, Turn ended, long nowNs) {
         final Retry before = Objects.requireNonNullElse(retry, Retry.of(nextOffset(), 0, error, false, nowNs));
-        final Retry next = before.after(cause, error, settings, ended.startNs(), nowNs);
+        final ConsumedRecord record = records.get(0);
+        final Retry next = cause == Retry.Cause.HANDLER && settings.delaysInOrder(record)
+                ? before.afterInOrder(error, settings, waitedMs(record), nowNs)
+                : before.after(cause, error, settings, ended.startNs(), nowNs);
         retry = next;
-        retryEpoch = records.get(0).leaderEpoch();
-        report.onFailed(name, next, records.get(0), nowNs);
+        retryEpoch = record.leaderEpoch();
+        if (next.isInDelay()) {
+            report.onDelayed(record, next, TimeUnit.NANOSECONDS.toMillis(next.dueNs() - nowNs), nowNs);
+        } else {
+            report.onFailed(name, next, record, nowNs);
+        }
+    }
+
+    private long waitedMs(ConsumedRecord record) {
+        return skipsDelays && record.timestamp() >= 0 ? Math.max(0, context.retries().nowMs() - record.timestamp()) : 0;
     }
 }

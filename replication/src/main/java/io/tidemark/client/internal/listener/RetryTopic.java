@@ -73,6 +73,11 @@ final class RetryTopic {
         return name;
     }
 
+    /** Returns the epoch time by which delays last through a change of the owner. */
+    long nowMs() {
+        return clock.time();
+    }
+
     boolean isReady() {
         return isReady;
     }

@@ -5,8 +5,10 @@ import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.OffsetReset;
 import io.tidemark.client.RecordView;
+import io.tidemark.client.internal.listener.OpenKey.State;
 import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
+import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -18,13 +20,16 @@ import org.jspecify.annotations.Nullable;
  * <em>scan</em> moves the consumer back for one key, refills each key whose missing records it meets, and returns to
  * the new records. Those then get as much time as the scans have taken. Dispatcher's thread only.
  *
- * <p>A scan gives each key an even share of the memory. That is too little if the keys come in runs, as in an import
- * that is sorted by customer: with 40 keys, each seek would yield some 10 KiB. So while a scan keeps much of what it
- * reads, a key may also take a part of the free memory.
+ * <p>Suppose that 250 keys continue after an outage. If each read the log for itself, that would take 250 passes. So a
+ * scan gives every key all of its records, and ends for all of them at once when the memory is full. Only a key that
+ * forgets records falls behind the others. Every second scan begins at the lowest key, and so collects those ahead.
  */
 final class Scans {
     /** A scan for a key with few records ends after reading this much, so that new records do not wait long. */
     private static final long BYTES_MAX = 8 << 20;
+
+    /** A scan reads on for a key whose records are missing from this many offsets ahead. */
+    private static final long GAP_MAX = 2000;
 
     /** What a record counts as besides its key and value. */
     private static final int RECORD_BYTES = 100;
@@ -38,14 +43,19 @@ final class Scans {
     /** If there were no new records at the last look, scans follow each other for this long before the next. */
     private static final long SERIES_NS = TimeUnit.MILLISECONDS.toNanos(25);
 
-    private static final Comparator<OpenKey> IN_ROTATION = Comparator.<OpenKey>comparingLong(key -> key.lastScan)
-            .thenComparingLong(key -> Objects.requireNonNull(key.missingFrom).offset());
+    private static final Comparator<OpenKey> LOWEST_FIRST = Comparator.comparingLong(Scans::missingFrom);
+    private static final Comparator<OpenKey> IN_ROTATION =
+            Comparator.<OpenKey>comparingLong(key -> key.lastScan).thenComparing(LOWEST_FIRST);
 
     private final TopicPartition name;
     private final Turn.Context context;
     private final ListenerReport report;
     private final OpenKeys keys;
     private final Cursor cursor;
+
+    /** The keys that the scan may still serve, lowest first. */
+    private final ArrayDeque<OpenKey> members = new ArrayDeque<>();
+
     private @Nullable Consumer consumer;
     private long count;
     private long nextScanNs;
@@ -57,8 +67,10 @@ final class Scans {
     /** Whether a scan has found the log changed, and the read of new records has yet to tell from which offset on. */
     private boolean expectsLoss;
 
-    /** The key for which the scan began. Null if there is no scan. */
-    private @Nullable OpenKey first;
+    private boolean isActive;
+
+    /** Whether the scan began for a woken key. */
+    private boolean isProbe;
 
     // The scan has seen every record from its start up to this position.
     private long offset;
@@ -68,8 +80,6 @@ final class Scans {
     private long movedNs;
     private long lastOffset;
     private long readBytes;
-    private long keptBytes;
-    private long refillBytes;
 
     Scans(TopicPartition name, Turn.Context context, ListenerReport report, OpenKeys keys, Cursor cursor) {
         this.name = name;
@@ -89,12 +99,12 @@ final class Scans {
     }
 
     boolean isActive() {
-        return first != null;
+        return isActive;
     }
 
     /** Returns whether the consumer must read, however many records wait. */
     boolean needsRead() {
-        return first != null || expectsLoss;
+        return isActive || expectsLoss;
     }
 
     void onNewRecord() {
@@ -105,14 +115,15 @@ final class Scans {
     /** Ends the scan without a seek, because the consumer has already been moved. */
     void cancel(long nowNs) {
         keys.missing().forEach(key -> key.isScanning = false);
-        first = null;
+        members.clear();
+        isActive = false;
         expectsLoss = false;
         nextScanNs = nowNs;
     }
 
     /** Returns how long the next call of {@link #tick} can wait. */
     long waitNs(long nowNs) {
-        if (first != null) {
+        if (isActive) {
             return PAUSE_NS;
         }
         final long leftNs = Deadlines.left(nowNs, nextScanNs);
@@ -127,37 +138,28 @@ final class Scans {
      *     those of other partitions, and a new seek would put it at the end again
      */
     void tick(boolean hasEnoughWaiting, boolean isShort, long nowNs) {
-        if (first != null) {
+        if (isActive) {
             movedNs = isShort ? nowNs : movedNs;
             follow(nowNs);
         } else if (!keys.missing().isEmpty()
                 && (Deadlines.passed(nowNs, nextScanNs) || (hasEnoughWaiting && !expectsLoss))) {
+            final boolean mayProbe = keys.sleepers().mayScan(nowNs) && keys.hasRoomForWoken();
             keys.missing().stream()
-                    .filter(key -> key.queue.isEmpty() && wantsRecord(key, nowNs))
-                    .min(IN_ROTATION)
+                    .filter(key -> (mayProbe || key.state == State.AWAKE) && key.needsScan(OpenKeys.PATIENCE_NS, nowNs))
+                    .min(count % 2 == 0 ? LOWEST_FIRST : IN_ROTATION)
+                    .filter(key -> key.state == State.WOKEN || keys.makeRoomForScan(nowNs))
                     .ifPresent(key -> begin(key, nowNs));
         }
     }
 
-    /** A key that hangs or backs off wants nothing, so a takeover does not read all that is behind it. */
-    private boolean wantsRecord(OpenKey key, long nowNs) {
-        final RecordQueue queue = key.queue;
-        if (!keys.hasRoom() || queue.hasLostRecords() || key.isStalled(OpenKeys.PATIENCE_NS, nowNs)) {
-            return false;
-        }
-        if (queue.retry() != null) {
-            return queue.isEmpty() && queue.turn() == null;
-        }
-        // A quarter stays free, so that a refill makes no key forget records.
-        final long freeBytes = keys.freeBytes() - keys.idleBytesMax() / 4;
-        return queue.isEmpty()
-                || queue.idleBytes() < refillBytes
-                || (2 * keptBytes >= readBytes && queue.idleBytes() < freeBytes / 3);
+    private static long missingFrom(OpenKey key) {
+        return Objects.requireNonNull(key.missingFrom).offset();
     }
 
     private void begin(OpenKey key, long nowNs) {
         final OffsetAndMetadata start = Objects.requireNonNull(key.missingFrom);
-        first = key;
+        isActive = true;
+        isProbe = key.state == State.WOKEN;
         key.lastScan = ++count;
         expectsLoss = false;
         offset = start.offset();
@@ -166,18 +168,12 @@ final class Scans {
         startNs = nowNs;
         movedNs = nowNs;
         readBytes = 0;
-        keptBytes = 0;
-        refillBytes = keys.idleBytesMax() / 2 / keys.missing().size();
-        for (OpenKey other : keys.missing()) {
-            // A key must stay missing while its turn has lost records, whose end would drop new ones too.
-            other.isScanning =
-                    Objects.requireNonNull(other.missingFrom).offset() >= offset && !other.queue.hasLostRecords();
-        }
-        if (offset < cursor.offset()) {
-            consumer().seek(name, start);
-        } else {
-            end(nowNs);
-        }
+        keys.missing().forEach(other -> other.isScanning = missingFrom(other) >= offset && other.mayJoinScan());
+        keys.missing().stream()
+                .filter(other -> other.isScanning)
+                .sorted(LOWEST_FIRST)
+                .forEachOrdered(members::add);
+        consumer().seek(name, start);
     }
 
     /** Takes a record of the scan. Returns the memory that it needs. */
@@ -198,9 +194,8 @@ final class Scans {
         offset = record.offset() + 1;
         epoch = record.leaderEpoch();
         readBytes += RECORD_BYTES + record.keyLength() + record.valueLength();
-        keptBytes += bytes;
         report.onReread();
-        if (isOver(nowNs)) {
+        if (isOver() || (bytes > 0 && keys.isFullForScan())) {
             end(nowNs);
         }
         return bytes;
@@ -208,21 +203,23 @@ final class Scans {
 
     private long refill(RecordView record, long nowNs) {
         final OpenKey key = keys.get(Progress.hashOf(record.key(), record.offset()));
-        if (key == null
-                || !key.isScanning
-                || record.offset() < Objects.requireNonNull(key.missingFrom).offset()) {
+        if (key == null || !key.isScanning || record.offset() < missingFrom(key)) {
             return 0;
         }
-        key.isScanning = wantsRecord(key, nowNs);
-        final long bytes = key.isScanning ? key.queue.add(record.toRecord()) : 0;
-        key.missingFrom = new OffsetAndMetadata(record.offset() + (key.isScanning ? 1 : 0), record.leaderEpoch(), "");
+        final boolean takesRecord = key.state == State.AWAKE || keys.hasRoomForWoken();
+        final long bytes = takesRecord ? key.queue.add(record.toRecord()) : 0;
+        key.missingFrom = new OffsetAndMetadata(record.offset() + (takesRecord ? 1 : 0), record.leaderEpoch(), "");
+        key.isScanning = key.state == State.AWAKE;
+        key.lastScan = takesRecord ? count : key.lastScan;
         keys.update(key, nowNs);
         return bytes;
     }
 
-    private boolean isOver(long nowNs) {
-        final OpenKey key = Objects.requireNonNull(first);
-        return offset >= cursor.offset() || readBytes >= BYTES_MAX || !key.isScanning || !wantsRecord(key, nowNs);
+    private boolean isOver() {
+        while (!members.isEmpty() && (!members.getFirst().isScanning || offset >= members.getFirst().end)) {
+            members.removeFirst();
+        }
+        return members.isEmpty() || missingFrom(members.getFirst()) > offset + GAP_MAX || readBytes >= BYTES_MAX;
     }
 
     /** Markers, aborted records and compaction can take the consumer to the cursor without a record. */
@@ -235,14 +232,14 @@ final class Scans {
         }
         movedNs = offset == lastOffset ? movedNs : nowNs;
         lastOffset = offset;
-        if (isOver(nowNs) || nowNs - movedNs >= SILENCE_NS) {
+        if (isOver() || nowNs - movedNs >= SILENCE_NS) {
             end(nowNs);
         }
     }
 
     /** See {@link Ordering#onOutOfRange}. */
     boolean onOutOfRange(OffsetOutOfRangeException failure, long nowNs) {
-        if (first == null) {
+        if (!isActive) {
             return false;
         }
         if (offset >= failure.logStartOffset()) {
@@ -250,17 +247,23 @@ final class Scans {
             abort(nowNs);
             return true;
         }
-        final OffsetReset policy = context.settings().consumer().autoOffsetReset();
-        if (policy == OffsetReset.EARLIEST
-                || policy == OffsetReset.LATEST
-                || context.settings().holdsCopies()) {
-            // Suppose that a key is missing from 100, the log now starts at 300, and the cursor is at 1,000. A reset to
-            // the end would complete the scan, and its keys would skip their records from 300 to 999.
-            report.onDeleted(name, offset, failure.logStartOffset());
-            consumer().seek(name, failure.logStartOffset());
-            return true;
+        final OffsetReset policy = context.settings().holdsCopies()
+                ? OffsetReset.EARLIEST
+                : context.settings().consumer().autoOffsetReset();
+        if (policy == OffsetReset.NONE
+                || (policy == OffsetReset.DEFAULT && failure.logStartOffset() > cursor.endOffset())) {
+            return false;
         }
-        return false;
+        // Suppose that a key is missing from 100, the log now starts at 300, and the cursor is at 1,000. A reset to the
+        // end would complete the scan, and its keys would skip their records from 300 to 999.
+        final long retained = Math.min(failure.logStartOffset(), cursor.offset());
+        final long from = keys.all().stream()
+                .filter(key -> key.missingFrom != null)
+                .mapToLong(Scans::missingFrom)
+                .reduce(offset, Math::min);
+        report.onDeleted(name, from, retained, keys.skipTo(retained, nowNs));
+        end(nowNs);
+        return true;
     }
 
     private void abort(long nowNs) {
@@ -271,16 +274,18 @@ final class Scans {
 
     private void end(long nowNs) {
         for (OpenKey key : List.copyOf(keys.missing())) {
-            if (key.isScanning && offset >= cursor.offset()) {
-                key.missingFrom = null;
-            } else if (key.isScanning
-                    && offset > Objects.requireNonNull(key.missingFrom).offset()) {
+            if (key.isScanning && offset > missingFrom(key)) {
                 key.missingFrom = new OffsetAndMetadata(offset, epoch, "");
+                key.lastScan = count;
+                keys.update(key, nowNs);
             }
             key.isScanning = false;
-            keys.update(key, nowNs);
         }
-        first = null;
+        members.clear();
+        isActive = false;
+        if (isProbe) {
+            keys.sleepers().onScanned(nowNs - startNs, nowNs);
+        }
         spentNs += nowNs - startNs;
         nextScanNs = nowNs;
         if (hasSeenNew || spentNs >= SERIES_NS) {

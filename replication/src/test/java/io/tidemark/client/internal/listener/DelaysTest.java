@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** The decisions of a listener with one worker and two delays, without a broker or a real clock. */
@@ -57,7 +58,7 @@ class DelaysTest {
         Handling<String> handling = new Handling<>(ValueCodec.utf8(), handler, null, new AtomicBoolean());
         Turn.Context context = new Turn.Context(SETTINGS, handling, null, null, retries, () -> 0, () -> {});
         ListenerReport report = new ListenerReport(SETTINGS, 0);
-        Backlogs backlogs = new Backlogs(context, report, topic -> null, 0);
+        Backlogs backlogs = new Backlogs(context, report, topic -> null, 0, new AtomicInteger());
         Consumer idle = (Consumer) Proxy.newProxyInstance(
                 Consumer.class.getClassLoader(),
                 new Class<?>[] {Consumer.class},

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -209,7 +210,8 @@ class KeysModelTest {
                         context,
                         report,
                         topic -> new TopicDescription(topic, log.topicId, List.of(), Map.of(), false),
-                        HEAP_BYTES);
+                        HEAP_BYTES,
+                        new AtomicInteger());
                 scheduler = new Scheduler(backlogs, context, tasks::add, null, new Isolation(timeNs -> false));
                 backlogs.assign(reader.consumer, List.of(NAME));
                 backlogs.limit(SHARE_BYTES, nowNs);
