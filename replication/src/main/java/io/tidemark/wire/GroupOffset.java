@@ -18,7 +18,8 @@ public record GroupOffset(
     /** The {@code safeBelow} of a reset, and of a commit by a client that does not check for missed tombstones. */
     public static final long UNCHECKED = -1;
 
-    public static final int METADATA_LENGTH_MAX = 4096;
+    /** The limit on {@link #metadataBytes}. A backup cannot store a longer text. */
+    public static final int METADATA_BYTES_MAX = 65_535;
 
     /** KafkaJS resets a group by committing -1 or -2. Other readers treat a negative offset as no offset. */
     public static final long OFFSET_MIN = -2;
@@ -33,6 +34,16 @@ public record GroupOffset(
 
     public GroupOffset(String topic, UUID topicId, int partition, long offset, int leaderEpoch, String metadata) {
         this(topic, topicId, partition, offset, leaderEpoch, metadata, UNCHECKED);
+    }
+
+    /** Returns the length of a text in modified UTF-8, in which a backup stores it. Its UTF-8 is never longer. */
+    public static long metadataBytes(String metadata) {
+        long bytes = 0;
+        for (int i = 0; i < metadata.length(); i++) {
+            char c = metadata.charAt(i);
+            bytes += c > 0x7ff ? 3 : c > 0x7f || c == 0 ? 2 : 1;
+        }
+        return bytes;
     }
 
     /** Names a partition without an offset, such as one of a transaction. */

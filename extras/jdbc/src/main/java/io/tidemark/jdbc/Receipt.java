@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param nonceSum differs for other rows with the same ids
  */
 record Receipt(List<Long> ids, long nonceSum) {
-    /** The 4,096 bytes of an offset's metadata, less the version and the sum. */
+    /** The 4,096 bytes of metadata that every release accepts, less the version and the sum. */
     private static final int IDS_LENGTH_MAX = 4096 - 32;
 
     private static final String VERSION = "r1 ";

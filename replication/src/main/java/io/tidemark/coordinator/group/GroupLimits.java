@@ -1,6 +1,6 @@
 package io.tidemark.coordinator.group;
 
-import static io.tidemark.wire.GroupOffset.METADATA_LENGTH_MAX;
+import static io.tidemark.wire.GroupOffset.METADATA_BYTES_MAX;
 import static io.tidemark.wire.GroupRequest.NAME_LENGTH_MAX;
 
 import io.tidemark.log.TopicPartition;
@@ -111,11 +111,11 @@ public final class GroupLimits {
 
     private static @Nullable GroupReply checkOffsets(List<GroupOffset> offsets) {
         for (GroupOffset offset : offsets) {
-            if (offset.metadata().length() > METADATA_LENGTH_MAX) {
+            long bytes = GroupOffset.metadataBytes(offset.metadata());
+            if (bytes > METADATA_BYTES_MAX) {
                 return GroupReply.of(
                         ErrorCode.OFFSET_METADATA_TOO_LARGE,
-                        "offset metadata is too long: length="
-                                + offset.metadata().length() + "; use at most " + METADATA_LENGTH_MAX + " characters");
+                        "offset metadata is too long: bytes=" + bytes + "; use at most " + METADATA_BYTES_MAX);
             }
             if (offset.partition() < 0
                     || offset.offset() < GroupOffset.OFFSET_MIN

@@ -622,10 +622,13 @@ class GroupCoordinatorTest extends CoordinatorCase {
         expect(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, join("", ""));
         expect(ErrorCode.UNKNOWN_MEMBER_ID, join("invented", "", "range"));
         expect(ErrorCode.INVALID_SESSION_TIMEOUT, new GroupRequest.Join("g", "", "", "", 0, 0, "x", List.of()));
-        expect(
-                ErrorCode.OFFSET_METADATA_TOO_LARGE,
-                new GroupRequest.Commit(
-                        "g", Membership.NONE, List.of(new GroupOffset("t", TOPIC_ID, 0, 0, 0, "x".repeat(4097)))));
+        // Each takes 65,536 bytes or a few more in a backup.
+        for (String text : List.of("x".repeat(65_536), "\0".repeat(32_768), "\ud83d\ude00".repeat(10_923))) {
+            expect(
+                    ErrorCode.OFFSET_METADATA_TOO_LARGE,
+                    new GroupRequest.Commit(
+                            "g", Membership.NONE, List.of(new GroupOffset("t", TOPIC_ID, 0, 0, 0, text))));
+        }
         assertEquals(List.of(), log);
         assertFalse(coordinator.replay(new GroupLog.Entry(new byte[] {0, 0, 0, 9}, null)));
         assertFalse(coordinator.replay(new GroupLog.Entry(new byte[] {0, 0, 0, 1, 127, 0, 0, 0}, null)));

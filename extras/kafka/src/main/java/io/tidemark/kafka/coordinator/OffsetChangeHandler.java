@@ -232,7 +232,7 @@ public final class OffsetChangeHandler {
             if (topic == null || partition < 0 || partition >= topic.partitions()) {
                 return Errors.UNKNOWN_TOPIC_OR_PARTITION;
             }
-            if (metadata.length() > GroupOffset.METADATA_LENGTH_MAX) {
+            if (metadata.length() > OffsetFetchHandler.METADATA_LENGTH_MAX) {
                 return Errors.OFFSET_METADATA_TOO_LARGE;
             }
             if (offset < GroupOffset.OFFSET_MIN) {

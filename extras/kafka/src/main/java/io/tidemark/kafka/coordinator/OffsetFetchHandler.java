@@ -45,6 +45,9 @@ public final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestDa
     /** Once a request holds this much, its remaining groups get an error after which clients ask for them again. */
     private static final int HELD_BYTES_MAX = 4 << 20;
 
+    /** Kafka's limit. The native protocol allows more than the older versions of a reply can hold. */
+    static final int METADATA_LENGTH_MAX = 4096;
+
     private static final GroupOffset NO_OFFSET = new GroupOffset("", new UUID(0, 0), -1, -1, -1, "");
 
     /** The partitions that a request wants of a group. Duplicates are merged, or they would multiply the reply. */
@@ -250,11 +253,16 @@ public final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestDa
                                 .setPartitionIndex(partition)
                                 .setCommittedOffset(at.offset())
                                 .setCommittedLeaderEpoch(at.leaderEpoch())
-                                .setMetadata(at.metadata())
+                                .setMetadata(metadataOf(at))
                                 .setErrorCode(topic.errorOf(partition).code()));
             }
         }
         return response;
+    }
+
+    /** Leaves out a text that a Kafka client could not commit again. */
+    private static String metadataOf(GroupOffset offset) {
+        return offset.metadata().length() > METADATA_LENGTH_MAX ? "" : offset.metadata();
     }
 
     /** Kafka has separate classes for the same fields from version 8. */
@@ -271,7 +279,7 @@ public final class OffsetFetchHandler implements ApiHandler<OffsetFetchRequestDa
                                 .setPartitionIndex(partition)
                                 .setCommittedOffset(at.offset())
                                 .setCommittedLeaderEpoch(at.leaderEpoch())
-                                .setMetadata(at.metadata())
+                                .setMetadata(metadataOf(at))
                                 .setErrorCode(topic.errorOf(partition).code()));
             }
         }

@@ -14,7 +14,6 @@ import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupRequest;
 import io.tidemark.wire.GroupRequest.Membership;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,7 +30,6 @@ import org.jspecify.annotations.Nullable;
  * could reorder them. Client thread only.
  */
 public final class GroupRequests {
-    private static final int METADATA_BYTES_MAX = 4096;
     /** More than the lookups that follow a request can take. */
     private static final long PREPARE_EXTRA_NS = 3 * EpochSearch.TIMEOUT_NS;
 
@@ -246,12 +244,12 @@ public final class GroupRequests {
                     "too many offsets in one commit: count=" + offsets.size() + ", max=" + GroupCodec.ELEMENTS_MAX);
         }
         offsets.forEach((name, offset) -> {
-            final int bytes = offset.metadata().getBytes(StandardCharsets.UTF_8).length;
-            if (bytes > METADATA_BYTES_MAX) {
+            final long bytes = GroupOffset.metadataBytes(offset.metadata());
+            if (bytes > GroupOffset.METADATA_BYTES_MAX) {
                 throw new TidemarkException(
                         ErrorCode.OFFSET_METADATA_TOO_LARGE,
                         "offset metadata is too large: partition=" + name + ", bytes=" + bytes + ", max="
-                                + METADATA_BYTES_MAX,
+                                + GroupOffset.METADATA_BYTES_MAX,
                         null);
             }
         });

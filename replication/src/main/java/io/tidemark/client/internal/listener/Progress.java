@@ -3,6 +3,7 @@ package io.tidemark.client.internal.listener;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.tidemark.client.OffsetAndMetadata;
+import io.tidemark.wire.GroupOffset;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -43,7 +44,6 @@ record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
     /** The most keys that are listed besides those, because they sleep or have slept. */
     static final int SLEEPERS_MAX = 3500;
 
-    private static final int LENGTH_MAX = 65_535;
     private static final String PREFIX = "tidemark.keys:";
     private static final Pattern TEXT = Pattern.compile(
             "(" + Pattern.quote(PREFIX) + "([12]):(\\d{1,18}):(\\d{1,10}):([01]):([^:]+)):(\\p{XDigit}{8})");
@@ -89,7 +89,7 @@ record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
         final List<Key> sorted = new ArrayList<>(keys);
         sorted.sort(Comparator.comparingLong(Key::offset).thenComparingInt(Key::hash));
         final String text = encode(sorted, topicId, partition);
-        if (text.length() <= LENGTH_MAX) {
+        if (text.length() <= GroupOffset.METADATA_BYTES_MAX) {
             return text;
         }
         // The most keys are spread over billions of offsets. The next owner then tries each of them early.
