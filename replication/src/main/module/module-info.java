@@ -43,6 +43,7 @@ module tidemark.replication {
     // For the backup.
     exports io.tidemark.client.internal.agent to io.tidemark.backup;
     exports io.tidemark.client.internal.consumer to io.tidemark.backup;
+    exports io.tidemark.client.internal.listener to io.tidemark.backup;
 
     uses io.tidemark.broker.internal.ProtocolListenerProvider;
 }

@@ -29,7 +29,7 @@ class ClientArchitectureTest {
             .layer("listener")
             .definedBy("io.tidemark.client.internal.listener..")
             .whereLayer("listener")
-            .mayOnlyBeAccessedByLayers("client")
+            .mayOnlyBeAccessedByLayers("client", "admin")
             .whereLayer("client")
             .mayNotBeAccessedByAnyLayer()
             .whereLayer("producer")

@@ -12,8 +12,11 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.LongToIntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -35,9 +38,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Version 2 adds each key's {@link Wait}, and has room for more keys. A member of release 0.9 ignores it, so version
  * 1 is written while that leaves out no more than a backoff.
  *
+ * @param keys in the order of their offsets, if the progress was decoded
  * @param isMarked whether an owner that finds this must assume a crash; see {@link CrashSearch}
  */
-record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
+public record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
     /** The most keys in version 1, which fit into 4,096 characters. A partition works on so many at once. */
     static final int KEYS_MAX = 256;
 
@@ -52,8 +56,8 @@ record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
     private static final int KEY_BYTES_MAX = 45;
 
     /** The first unfinished offset of a key, the crashes during attempts at that record, and what it waits for. */
-    record Key(int hash, long offset, int crashes, Wait waits) {
-        Key(int hash, long offset, int crashes) {
+    public record Key(int hash, long offset, int crashes, Wait waits) {
+        public Key(int hash, long offset, int crashes) {
             this(hash, offset, crashes, Wait.NONE);
         }
     }
@@ -66,7 +70,7 @@ record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
      * @param skipsDelays whether an earlier record has used all delays, and none has succeeded since
      * @param dueS the earliest time of its next attempt in epoch seconds, or 0 if that is unknown or it has not failed
      */
-    record Wait(int attempts, int delays, boolean skipsDelays, long dueS) {
+    public record Wait(int attempts, int delays, boolean skipsDelays, long dueS) {
         static final Wait NONE = new Wait(0, 0, false, 0);
 
         boolean hasDelay() {
@@ -74,8 +78,25 @@ record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
         }
     }
 
+    /**
+     * A partition that was restored at its former offsets, with a new topic id and new leader epochs.
+     *
+     * @param formerEpochs the first offset of each leader epoch that the restored records had in the former topic
+     */
+    public record RestoredLog(
+            UUID formerId,
+            UUID topicId,
+            int partition,
+            long startOffset,
+            long endOffset,
+            NavigableMap<Integer, Long> formerEpochs) {
+        long limit(long offset) {
+            return Math.max(startOffset, Math.min(offset, endOffset));
+        }
+    }
+
     /** Identifies the key of a record. Part of the stored format. Two keys with one hash merely take turns. */
-    static int hashOf(byte @Nullable [] key, long offset) {
+    public static int hashOf(byte @Nullable [] key, long offset) {
         if (key == null) {
             return (int) offset;
         }
@@ -85,7 +106,7 @@ record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
     }
 
     /** Returns the text for a commit at the lowest offset of the keys, of which there must be at least one. */
-    String encode(UUID topicId, int partition) {
+    public String encode(UUID topicId, int partition) {
         final List<Key> sorted = new ArrayList<>(keys);
         sorted.sort(Comparator.comparingLong(Key::offset).thenComparingInt(Key::hash));
         final String text = encode(sorted, topicId, partition);
@@ -143,7 +164,7 @@ record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
     }
 
     /** Returns null for any other text, and for one that was written for another topic, partition or offset. */
-    static @Nullable Progress decode(OffsetAndMetadata committed, UUID topicId, int partition) {
+    public static @Nullable Progress decode(OffsetAndMetadata committed, UUID topicId, int partition) {
         final Matcher text = TEXT.matcher(committed.metadata());
         if (!text.matches() || !text.group(7).equals(checksum(text.group(1), topicId, partition, committed.offset()))) {
             return null;
@@ -172,6 +193,47 @@ record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarked) {
         } catch (IllegalArgumentException | BufferUnderflowException malformed) {
             return null;
         }
+    }
+
+    /** Like {@link #decode(OffsetAndMetadata, UUID, int)}, for an offset in a coordinator's reply. */
+    public static @Nullable Progress decode(GroupOffset at) {
+        return at.offset() < 0 || !at.metadata().startsWith(PREFIX)
+                ? null
+                : decode(new OffsetAndMetadata(at.offset(), at.metadata()), at.topicId(), at.partition());
+    }
+
+    /**
+     * Returns what a group commits in a restored log, without a leader epoch. Any offset is kept within that log, so
+     * that no consumer resets its position and skips records.
+     *
+     * <p>A progress holds up to where the restored records are those that the listener has read. Suppose that its
+     * cursor is 60 in epoch 4, and epoch 5 began at 50. The former topic has then lost ten records, so the cursor
+     * becomes 50. If the log has nothing of epoch 4, the two may differ anywhere, and only the offset stays.
+     *
+     * @param epochBefore returns the new leader epoch of the record before an offset, or -1 if it is unknown
+     */
+    public static OffsetAndMetadata restored(
+            OffsetAndMetadata committed, RestoredLog log, LongToIntFunction epochBefore) {
+        final Progress former = decode(committed, log.formerId, log.partition);
+        if (former == null) {
+            return new OffsetAndMetadata(log.limit(committed.offset()), committed.metadata());
+        }
+        final int epoch = former.cursor.leaderEpoch();
+        final Map.Entry<Integer, Long> nextEpoch = log.formerEpochs.higherEntry(epoch);
+        final long trusted = log.formerEpochs.containsKey(epoch) ? former.cursor.offset() : committed.offset();
+        final long cursor = log.limit(nextEpoch == null ? trusted : Math.min(trusted, nextEpoch.getValue()));
+        // A key whose first record is gone may have further ones. The failures were those of the first.
+        final List<Key> keys = former.keys.stream()
+                .map(key -> key.offset < log.startOffset ? new Key(key.hash, log.startOffset, 0) : key)
+                .filter(key -> key.offset < cursor)
+                .toList();
+        if (keys.isEmpty()) {
+            return new OffsetAndMetadata(cursor);
+        }
+        final int newEpoch = epochBefore.applyAsInt(cursor);
+        final Progress progress = new Progress(new OffsetAndMetadata(cursor, newEpoch, ""), keys, former.isMarked);
+        return new OffsetAndMetadata(
+                keys.get(0).offset, newEpoch < 0 ? "" : progress.encode(log.topicId, log.partition));
     }
 
     private static Wait getWait(ByteBuffer in, long baseS) {

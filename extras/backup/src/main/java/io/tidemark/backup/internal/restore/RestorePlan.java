@@ -13,9 +13,7 @@ import io.tidemark.backup.internal.store.RestoreMark;
 import io.tidemark.backup.internal.store.TopicBackup;
 import io.tidemark.client.Admin;
 import io.tidemark.client.Client;
-import io.tidemark.client.OffsetAndMetadata;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.log.TopicPartition;
 import io.tidemark.text.LogText;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -36,7 +34,7 @@ public final class RestorePlan {
     /** The marks of this request, by target. */
     private final Map<String, RestoreMark> marks;
 
-    private final Map<String, Map<TopicPartition, OffsetAndMetadata>> offsets = new TreeMap<>();
+    private final RestoredOffsets offsets = new RestoredOffsets();
     private final List<String> notes = new ArrayList<>();
     private @Nullable Origin origin;
     private String clusterId = "";
@@ -91,7 +89,7 @@ public final class RestorePlan {
         origin = choice.originAfter(offer);
         picks.stream().filter(this::hasGroups).forEach(pick -> {
             addFormerOffsets(pick, history.baselineOf(pick));
-            addOffsets(pick.topic(), pick.topic().groupCommits());
+            offsets.add(pick.topic(), pick.topic());
         });
     }
 
@@ -103,7 +101,7 @@ public final class RestorePlan {
                 && pick.point().groupsBehind().findAny().isPresent()
                 && pick.point().deleted().stream()
                         .noneMatch(topic -> topic.name().equals(former.name()))) {
-            addOffsets(pick.topic(), former.groupCommits());
+            offsets.add(former, pick.topic());
         }
     }
 
@@ -116,20 +114,6 @@ public final class RestorePlan {
 
     private boolean hasGroups(Selection.Pick pick) {
         return !request.skipsGroups() && pick.target().equals(pick.topic().name());
-    }
-
-    /** Keeps each offset within the restored log, so that no consumer resets its position and skips records. */
-    private void addOffsets(TopicBackup topic, List<TopicBackup.Commit> commits) {
-        for (TopicBackup.Commit commit : commits) {
-            if (commit.partition() < topic.partitions().size()) {
-                final PartitionBackup partition = topic.partitions().get(commit.partition());
-                final long offset = Math.max(
-                        partition.copy().startOffset(),
-                        Math.min(commit.offset(), partition.copy().endOffset()));
-                offsets.computeIfAbsent(commit.group(), group -> new HashMap<>())
-                        .put(partition.name(), new OffsetAndMetadata(offset, commit.metadata()));
-            }
-        }
     }
 
     private void checkTopics(Client client, Map<String, RestoreMark> allMarks) {
@@ -180,7 +164,7 @@ public final class RestorePlan {
 
     private void checkGroups(Admin admin) {
         final List<String> running = admin.listConsumerGroups().stream()
-                .filter(group -> offsets.containsKey(group)
+                .filter(group -> offsets.groups().contains(group)
                         && !admin.describeConsumerGroup(group).members().isEmpty())
                 .map(LogText::escape)
                 .toList();
@@ -233,8 +217,7 @@ public final class RestorePlan {
         return origin;
     }
 
-    /** Returns the offsets to commit, by group. */
-    Map<String, Map<TopicPartition, OffsetAndMetadata>> offsets() {
+    RestoredOffsets offsets() {
         return offsets;
     }
 
@@ -266,7 +249,7 @@ public final class RestorePlan {
     }
 
     public List<String> groups() {
-        return List.copyOf(offsets.keySet());
+        return List.copyOf(offsets.groups());
     }
 
     private Stream<PartitionBackup> partitions() {

@@ -106,7 +106,7 @@ public final class RestoreRun implements ChunkScan.Sink {
         });
         final long records = loader.finish();
         plan.picks().forEach(this::complete);
-        plan.offsets().forEach(this::commit);
+        plan.groups().forEach(group -> commit(group, plan.offsets().of(group, admin, targets)));
         final Origin origin = plan.origin();
         if (origin != null) {
             storeOrigin(store, origin.endedAt(System.currentTimeMillis()));
@@ -217,7 +217,9 @@ public final class RestoreRun implements ChunkScan.Sink {
 
     @Override
     public void onChunk(PartitionBackup partition, RecordCursor record) {
-        loader.onChunk(partition, Objects.requireNonNull(record.value()));
+        final byte[] chunk = Objects.requireNonNull(record.value());
+        plan.offsets().onChunk(partition, chunk);
+        loader.onChunk(partition, chunk);
         doneBytes += record.valueLength();
         if (doneBytes - reportedBytes >= REPORT_BYTES) {
             reportedBytes = doneBytes;

@@ -9,6 +9,7 @@ import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.agent.ClientAgent;
+import io.tidemark.client.internal.agent.EpochSearch;
 import io.tidemark.client.internal.agent.PreparedAppendCall;
 import io.tidemark.client.internal.consumer.BatchReader;
 import io.tidemark.log.RecordBatch;
@@ -76,6 +77,21 @@ final class RestoreTargets implements AutoCloseable {
         final PreparedAppendCall call = new PreparedAppendCall(name, topicId, batch, context, deadlineNs);
         context.agent().execute(() -> context.calls().add(call));
         return call.result();
+    }
+
+    /** Returns the leader epoch of a restored record. A search gives up before a failover ends, so it is repeated. */
+    int epochBefore(TopicPartition name, long offset) {
+        for (long left = TIMEOUT_NS / EpochSearch.TIMEOUT_NS; left > 0; left--) {
+            final int epoch = await(context.agent().inspect(() -> {
+                context.metadata().borrow(name.topic());
+                return EpochSearch.epochBefore(context, name, offset);
+            }));
+            if (epoch >= 0) {
+                return epoch;
+            }
+        }
+        // Retention may have deleted the record since its settings were restored.
+        return -1;
     }
 
     <T> T await(CompletableFuture<T> result) {
