@@ -3,6 +3,7 @@ package io.tidemark.client.internal.listener;
 import io.tidemark.client.internal.support.Deadlines;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** What the failing keys of all partitions may take of a listener's memory and workers. Dispatcher's thread only. */
@@ -15,6 +16,9 @@ final class KeyBudget {
 
     /** While new records wait, the failures of woken keys get one part in so many of the workers' time. */
     private static final int PARTS = 20;
+
+    /** The quick retries of a partition may take this long of all workers. */
+    private static final long RETRIES_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private final int workers;
     private final long clientSleptMax;
@@ -62,6 +66,11 @@ final class KeyBudget {
     /** Returns the most open keys of a partition that have never slept. */
     int keysMax() {
         return keysMax;
+    }
+
+    /** Returns whether a partition with so many failing keys awake leaves half of its places, and time, to the others. */
+    boolean mayStayAwake(int failing) {
+        return 2 * failing < keysMax && failing * failureNs < workers * RETRIES_NS;
     }
 
     boolean hasRoomForSleeper() {

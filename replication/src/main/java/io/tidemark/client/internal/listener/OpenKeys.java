@@ -366,9 +366,8 @@ final class OpenKeys {
         }
     }
 
-    /** Failing keys leave half of the places to the others. */
     private boolean needsSleep(OpenKey key, Retry retry) {
-        return retry.dueNs() - key.failingSinceNs >= AWAKE_NS || 2 * failingAwake() >= budget.keysMax();
+        return retry.dueNs() - key.failingSinceNs >= AWAKE_NS || !budget.mayStayAwake(failingAwake());
     }
 
     /** A dead letter needs its error, and the copies in the retry topic have had their wait. */

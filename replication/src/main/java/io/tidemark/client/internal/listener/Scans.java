@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Suppose that 250 keys continue after an outage. If each read the log for itself, that would take 250 passes. So a
  * scan gives every key all of its records, and ends for all of them at once when the memory is full. Only a key that
- * forgets records falls behind the others. Every second scan begins at the lowest key, and so collects those ahead.
+ * forgets records falls behind the others. Two thirds of the reading begin at the lowest key, which so collects those
+ * ahead. The keys have the last third in rotation, so that one which is days behind does not hold up the others.
  */
 final class Scans {
     /** A scan for a key with few records ends after reading this much, so that new records do not wait long. */
@@ -59,6 +60,9 @@ final class Scans {
     private @Nullable Consumer consumer;
     private long count;
     private long nextScanNs;
+
+    /** What scans from the lowest key may read before the rotation's next one. */
+    private long leadBytes = BYTES_MAX;
 
     // Since the new records last had their time.
     private long spentNs;
@@ -146,7 +150,7 @@ final class Scans {
             final boolean mayProbe = keys.sleepers().mayScan(nowNs) && keys.hasRoomForWoken();
             keys.missing().stream()
                     .filter(key -> (mayProbe || key.state == State.AWAKE) && key.needsScan(OpenKeys.PATIENCE_NS, nowNs))
-                    .min(count % 2 == 0 ? LOWEST_FIRST : IN_ROTATION)
+                    .min(leadBytes > 0 ? LOWEST_FIRST : IN_ROTATION)
                     .filter(key -> key.state == State.WOKEN || keys.makeRoomForScan(nowNs))
                     .ifPresent(key -> begin(key, nowNs));
         }
@@ -283,6 +287,7 @@ final class Scans {
         }
         members.clear();
         isActive = false;
+        leadBytes += leadBytes > 0 ? -readBytes : 2 * readBytes;
         if (isProbe) {
             keys.sleepers().onScanned(nowNs - startNs, nowNs);
         }

@@ -14,6 +14,8 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.UUID;
 
 /** A partition in memory, and consumers that notice its lost records by their leader epochs, as real ones do. */
@@ -40,6 +42,18 @@ final class FakeLog {
 
     void truncate(int end) {
         entries.subList(end, entries.size()).clear();
+    }
+
+    /** Gives the entries a new topic and one new epoch, as a restore does. Returns what the restore knows. */
+    Progress.RestoredLog restore(UUID newId) {
+        NavigableMap<Integer, Long> epochs = new TreeMap<>();
+        entries.forEach(record -> epochs.putIfAbsent(record.leaderEpoch(), record.offset()));
+        Progress.RestoredLog restored = new Progress.RestoredLog(topicId, newId, 0, 0, entries.size(), epochs);
+        topicId = newId;
+        epoch = 0;
+        entries.replaceAll(record -> new ConsumedRecord(
+                new RecordPosition(record.topic(), 0, record.offset()), 0, 0, record.key(), record.value(), List.of()));
+        return restored;
     }
 
     OffsetAndMetadata positionAt(long offset) {

@@ -35,7 +35,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Runs a listener that is ordered by key without threads, a broker or a real clock. After every step, it checks what a
- * crash would leave: the offset that the listener would commit must describe exactly the finished records.
+ * crash would leave: the offset that the listener would commit must describe exactly the finished records, and no
+ * delay that it has stored may end early.
  */
 @Tag("slow")
 class KeysModelTest {
@@ -45,9 +46,11 @@ class KeysModelTest {
     private static final int STEPS = 400;
     private static final int STEPS_TO_FINISH = 100_000;
     private static final long SHARE_BYTES = 128 * 1024;
-    private static final long HEAP_BYTES = 1024 * 1024;
+    private static final long EPOCH_MS = 1_700_000_000_000L;
     private static final int VALUE_BYTES_MAX = 40_000;
     private static final String STUCK_KEY = "0";
+
+    private final Set<String> versions = new HashSet<>();
 
     @Test
     void shouldHandleEachRecordOnceAndInItsKeysOrderThroughCrashesAndLosses() {
@@ -59,15 +62,24 @@ class KeysModelTest {
                 throw new AssertionError("replay with -Dtidemark.seed=" + seed, e);
             }
         }
+        assertTrue(RUNS < 30 || versions.containsAll(List.of("tidemark.keys:1:", "tidemark.keys:2:")), "" + versions);
     }
 
-    private static final class Run {
+    private final class Run {
         private final SplittableRandom random;
         private final FakeLog log = new FakeLog(NAME);
         private final ListenerSettings settings;
         private final int keyCount;
         private final int valueBytes;
         private final int failurePercent;
+        private final int stuckPercent;
+        private final long heapBytes;
+        private final AtomicInteger slept = new AtomicInteger();
+
+        /** The earliest time of the next attempt, for the offsets whose delay has begun. */
+        private Map<Long, Long> dueNs = new HashMap<>();
+
+        private Map<Long, Long> storedDueNs = new HashMap<>();
         private BitSet finished = new BitSet();
         private OffsetAndMetadata stored = new OffsetAndMetadata(0);
         private BitSet storedFinished = new BitSet();
@@ -85,11 +97,15 @@ class KeysModelTest {
             keyCount = pick(1, 3, 20, 1000);
             valueBytes = pick(10, 2000, VALUE_BYTES_MAX);
             failurePercent = pick(0, 5, 60);
+            stuckPercent = keyCount == 1000 ? pick(0, 90) : 0;
+            heapBytes = pick(1, 64) << 20;
+            List<Long> delaysMs = random.nextBoolean() ? List.of() : List.of(50L, 6000L, 20_000L);
+            int attempts = delaysMs.isEmpty() ? 3 : 1;
             ConsumerConfig config = ConsumerConfig.builder().build();
             long backoffNs = MILLISECONDS.toNanos(pick(0, 200));
             long foreverNs = Long.MAX_VALUE / 8;
             settings = new ListenerSettings(
-                    "in", "g", workers, 3, backoffNs, null, false, null, 0, foreverNs, 1, config, List.of(), true, 0);
+                    "in", "g", workers, attempts, backoffNs, null, false, null, 0, foreverNs, 1, config, delaysMs, true, 0);
             member = new Member();
         }
 
@@ -110,19 +126,24 @@ class KeysModelTest {
                     () -> log.positionAt(log.entries.size()).offset() == stored.offset()
                             && stored.metadata().isEmpty()
                             && log.entries.stream().allMatch(this::isFinishedOrStuck));
+            assertEquals(0, slept.get());
         }
 
         private boolean isFinishedOrStuck(ConsumedRecord record) {
-            return record.value() == null || finished.get((int) record.offset()) || isStuck(record);
+            return !isOpen(record) || isStuck(record) || (isStuck && member.isBlocked());
+        }
+
+        private boolean isOpen(ConsumedRecord record) {
+            return record.value() != null && !finished.get((int) record.offset());
         }
 
         private boolean isStuck(ConsumedRecord record) {
-            return isStuck && Arrays.equals(record.key(), STUCK_KEY.getBytes(UTF_8));
+            return isStuck && record.key() != null && Integer.parseInt(new String(record.key(), UTF_8)) % 100 <= stuckPercent;
         }
 
         private void stepUntil(String what, BooleanSupplier condition) {
-            // Ends every backoff.
-            nowNs += MILLISECONDS.toNanos(30_000);
+            // Ends every backoff and delay.
+            nowNs += MILLISECONDS.toNanos(30_000) + Sleepers.PAUSE_MAX_NS;
             for (int step = 0; !condition.getAsBoolean(); step++) {
                 assertTrue(step < STEPS_TO_FINISH, "no progress towards " + what);
                 member.step();
@@ -144,12 +165,48 @@ class KeysModelTest {
                 long offset = Math.min(log.entries.size(), stored.offset()) - 1 - random.nextInt(20);
                 restartAt(offset);
             } else if (choice < 138 && stored.offset() <= log.entries.size()) {
-                // A restore ends the log earlier, and has a new topic with the same epochs.
+                // A topic is created again, ends earlier, and has the same epochs.
                 long offset = stored.offset();
                 truncate((int) offset + random.nextInt(log.entries.size() - (int) offset + 1));
                 log.topicId = new UUID(random.nextLong(), 1);
                 append(200);
                 restartAt(offset);
+            } else if (choice < 142) {
+                restore();
+            } else if (choice < 145 && stored.metadata().startsWith("tidemark.keys:2:") && isStoredCurrent()) {
+                // A member of release 0.9 ignores the text, and commits the same offset without it.
+                stored = Positions.with(stored, "");
+                restartAt(stored.offset());
+            } else if (choice < 155) {
+                nowNs += MILLISECONDS.toNanos(5000);
+            }
+        }
+
+        /** Returns whether the log has lost nothing that the stored offset has passed. */
+        private boolean isStoredCurrent() {
+            Progress progress = Progress.decode(stored, log.topicId, 0);
+            OffsetAndMetadata cursor = progress == null ? stored : progress.cursor();
+            return cursor.offset() <= log.entries.size()
+                    && log.positionAt(cursor.offset()).leaderEpoch() == cursor.leaderEpoch();
+        }
+
+        /** The backup lacks the latest records, and producers then fill their offsets. */
+        private void restore() {
+            if (!isStoredCurrent()) {
+                return;
+            }
+            Progress progress = Progress.decode(stored, log.topicId, 0);
+            int end = log.entries.size() - random.nextInt(Math.min(100, log.entries.size()) + 1);
+            boolean keepsProgress = progress == null
+                    || (end > 0 && log.positionAt(end).leaderEpoch() >= progress.cursor().leaderEpoch());
+            truncate(end);
+            stored = Progress.restored(stored, log.restore(new UUID(random.nextLong(), 2)), offset -> 0);
+            stored = new OffsetAndMetadata(stored.offset(), stored.offset() == 0 ? -1 : 0, stored.metadata());
+            append(150);
+            if (keepsProgress) {
+                takeOver();
+            } else {
+                restartAt(stored.offset());
             }
         }
 
@@ -162,7 +219,7 @@ class KeysModelTest {
         private void append(int count) {
             for (int i = 0; i < count; i++) {
                 int kind = random.nextInt(20);
-                String key = kind == 0 ? null : kind < 6 ? STUCK_KEY : Integer.toString(random.nextInt(keyCount));
+                String key = kind == 0 && !settings.hasDelays() ? null : kind < 6 ? STUCK_KEY : Integer.toString(random.nextInt(keyCount));
                 log.append(key, kind == 19 ? null : new byte[random.nextInt(valueBytes)]);
             }
         }
@@ -171,6 +228,8 @@ class KeysModelTest {
             log.truncate(end);
             finished.clear(end, Integer.MAX_VALUE);
             storedFinished.clear(end, Integer.MAX_VALUE);
+            dueNs.keySet().removeIf(offset -> offset >= end);
+            storedDueNs.keySet().removeIf(offset -> offset >= end);
         }
 
         private void restartAt(long offset) {
@@ -178,12 +237,15 @@ class KeysModelTest {
                 stored = Positions.with(log.positionAt(offset), stored.metadata());
                 storedFinished = new BitSet();
                 storedFinished.set(0, (int) offset);
+                storedDueNs = new HashMap<>();
                 takeOver();
             }
         }
 
         private void takeOver() {
             finished = (BitSet) storedFinished.clone();
+            dueNs = new HashMap<>(storedDueNs);
+            slept.set(0);
             member = new Member();
         }
 
@@ -202,7 +264,8 @@ class KeysModelTest {
                         messages -> handle(messages.get(0)),
                         new ErrorRules(List.of()),
                         new AtomicBoolean());
-                RetryTopic retries = new RetryTopic(null, new ClientAgent.Clocks(() -> 0, () -> 0), settings, null);
+                ClientAgent.Clocks clocks = new ClientAgent.Clocks(() -> nowNs, () -> EPOCH_MS + nowNs / 1_000_000);
+                RetryTopic retries = new RetryTopic(null, clocks, settings, null);
                 Turn.Context context = new Turn.Context(settings, handling, null, null, retries, () -> nowNs, () -> {});
                 // With this time, the limit on warnings never ends.
                 ListenerReport report = new ListenerReport(settings, Long.MAX_VALUE / 2);
@@ -210,12 +273,17 @@ class KeysModelTest {
                         context,
                         report,
                         topic -> new TopicDescription(topic, log.topicId, List.of(), Map.of(), false),
-                        HEAP_BYTES,
-                        new AtomicInteger());
+                        heapBytes,
+                        slept);
                 scheduler = new Scheduler(backlogs, context, tasks::add, null, new Isolation(timeNs -> false));
                 backlogs.assign(reader.consumer, List.of(NAME));
                 backlogs.limit(SHARE_BYTES, nowNs);
                 reader.poll(backlogs, random.nextInt(3), nowNs);
+            }
+
+            /** Returns whether stuck keys have used up the sleepers' memory and the places. */
+            boolean isBlocked() {
+                return slept.get() >= heapBytes / 6400 && backlogs.assigned().get(0).ordering().keysFailure() != null;
             }
 
             void step() {
@@ -233,7 +301,7 @@ class KeysModelTest {
                 }
                 long recordBytes = valueBytes + 200L;
                 long bytesMax =
-                        SHARE_BYTES + Math.min(HEAP_BYTES / 4, settings.workers() * recordBytes) + 2 * recordBytes;
+                        SHARE_BYTES + Math.min(heapBytes / 4, settings.workers() * recordBytes) + 2 * recordBytes;
                 assertTrue(backlogs.assigned().get(0).ordering().bytes() <= bytesMax, "too much memory");
                 commit();
             }
@@ -241,9 +309,14 @@ class KeysModelTest {
             private void commit() {
                 OffsetAndMetadata offset = backlogs.committable(false).get(NAME);
                 checkExact(offset);
+                versions.add(offset.metadata().isEmpty() ? "" : offset.metadata().substring(0, 16));
                 if (random.nextInt(4) == 0) {
                     stored = offset;
                     storedFinished = (BitSet) finished.clone();
+                    storedDueNs = new HashMap<>(dueNs);
+                    // The listener learns of a failure when it applies the turn.
+                    backlogs.tasks().turns().forEach(turn -> turn.records()
+                            .forEach(record -> storedDueNs.remove(record.offset())));
                 }
             }
 
@@ -279,6 +352,10 @@ class KeysModelTest {
                     running.remove(key);
                 }
                 if (isStuck(record) || (isDisturbing && random.nextInt(100) < failurePercent)) {
+                    if (settings.hasDelays() && isInLog(record)) {
+                        long delayMs = settings.delaysMs().get(Math.min(message.attempt(), 3) - 1);
+                        dueNs.put(record.offset(), nowNs + MILLISECONDS.toNanos(delayMs));
+                    }
                     throw new IOException("injected");
                 }
                 if (isInLog(record)) {
@@ -310,8 +387,9 @@ class KeysModelTest {
                 }
                 int offset = (int) record.offset();
                 assertFalse(finished.get(offset), "repeated " + record);
+                assertTrue(nowNs >= dueNs.getOrDefault(record.offset(), 0L), "before its delay " + record);
                 ConsumedRecord overtaken = log.entries.subList(0, record.key() == null ? 0 : offset).stream()
-                        .filter(other -> other.value() != null && !finished.get((int) other.offset()))
+                        .filter(other -> isOpen(other))
                         .filter(other -> Arrays.equals(other.key(), record.key()))
                         .findFirst()
                         .orElse(null);
