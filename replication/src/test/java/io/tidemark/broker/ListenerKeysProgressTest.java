@@ -15,6 +15,7 @@ import io.tidemark.client.OffsetReset;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
 import io.tidemark.client.internal.TidemarkClient;
+import io.tidemark.log.TopicPartition;
 import io.tidemark.testing.Sampled;
 import java.io.IOException;
 import java.time.Duration;
@@ -211,8 +212,9 @@ class ListenerKeysProgressTest extends KeysCase {
     }
 
     @Test
-    void shouldBeStuckOnceAKeyNeedsDeletedRecords() {
-        Listener listener = deleteBehindAStuckKey(OffsetReset.DEFAULT);
+    void shouldBeStuckOnceAKeyNeedsDeletedRecordsWithoutAnyReset() {
+        client.admin().alterConsumerGroupOffsets("g", Map.of(FIRST, new OffsetAndMetadata(0), new TopicPartition("in", 1), new OffsetAndMetadata(0)));
+        Listener listener = deleteBehindAStuckKey(OffsetReset.NONE);
 
         awaitFailure(listener, OffsetOutOfRangeException.class);
         listener.close();
@@ -220,11 +222,12 @@ class ListenerKeysProgressTest extends KeysCase {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"EARLIEST", "LATEST"})
-    void shouldContinueWithTheRetainedRecordsAfterAReset(OffsetReset policy) {
+    @EnumSource(names = {"DEFAULT", "EARLIEST", "LATEST"})
+    void shouldCountTheLossAndContinueWithTheRetainedRecords(OffsetReset policy) {
         deleteBehindAStuckKey(policy);
 
         awaitCommitted(0, 401);
+        assertEquals(1, metric("listener.records.lost"));
         assertEquals(201, finished.get());
         assertEquals(
                 Stream.iterate(150, number -> number + 1).limit(50).toList(),
@@ -232,6 +235,32 @@ class ListenerKeysProgressTest extends KeysCase {
                         .map(Integer::valueOf)
                         .filter(number -> number >= 150)
                         .toList());
+    }
+
+    @Test
+    void shouldTakeOverAKeyWhoseRecordsAreDeleted() {
+        stopBehindAStuckKey();
+        client.admin().deleteRecords("in", 0, 101);
+        sendKeys(1, 0, STUCK, "other");
+        expectNext(STUCK, 50);
+        byKey().start(this::finish);
+
+        awaitCommitted(0, 103);
+        assertEquals(53, finished.get());
+        assertEquals(1, metric("listener.records.lost"));
+    }
+
+    @Test
+    void shouldBeStuckIfRecordsBeyondTheCursorAreDeleted() {
+        stopBehindAStuckKey();
+        sendKeys(2, 0, "other");
+        client.admin().deleteRecords("in", 0, 102);
+        Listener listener = byKey().start(this::finish);
+
+        awaitFailure(listener, OffsetOutOfRangeException.class);
+        listener.close();
+        assertEquals(1, committed(0));
+        assertEquals(51, finished.get());
     }
 
     private static void awaitFailure(Listener listener, Class<? extends Throwable> type) {

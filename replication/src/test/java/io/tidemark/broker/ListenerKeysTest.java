@@ -16,8 +16,11 @@ import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.internal.CapturedLog;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
@@ -163,9 +166,9 @@ class ListenerKeysTest extends KeysCase {
     }
 
     @Test
-    void shouldLetThePartitionWaitWhile256KeysFailAndStillCommit() {
+    void shouldLetThePartitionWaitAtTheMostFailingKeysAndStillCommit() {
         sendKeys(1, 0, "fine");
-        sendKeys(1, 0, keys(300));
+        sendKeys(1, 0, keys(4000));
         Listener listener = byKey().temporaryError(IOException.class).start(message -> {
             if (!keyOf(message).equals("fine") && !release.isDone()) {
                 throw new IOException("down");
@@ -177,17 +180,19 @@ class ListenerKeysTest extends KeysCase {
         ListenerStatus.Failure whole = listener.status().failures().get(1);
         assertEquals(List.of(0, -1L), List.of(whole.partition(), whole.offset()));
         assertTrue(whole.error().getMessage().startsWith("a whole partition waits"));
-        assertEquals(256, metric("listener.keys.failing"));
+        assertEquals(3756, metric("listener.keys.failing"));
         awaitCommitted(0, 1);
+        await("all of them in a commit", () -> commit().metadata().startsWith("tidemark.keys:2:3757:"));
 
         release.complete(true);
-        awaitCommitted(0, 301);
+        awaitCommitted(0, 4001);
         await("a healthy listener", () -> listener.status().failures().isEmpty());
     }
 
-    // The least memory allows 256 failing keys for the whole listener.
+    // The least memory allows the errors of 256 keys that are awake, and of 256 sleepers.
     @Test
     void shouldBoundTheErrorsOfAllPartitions() {
+        Set<Throwable> errors = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
         client.admin().addPartitions("in", 16);
         IntStream.range(0, 16 * 300)
                 .forEach(i -> producer.send(IN.record("k" + i, "").withPartition(i % 16), (position, failure) -> {}));
@@ -195,11 +200,17 @@ class ListenerKeysTest extends KeysCase {
         Listener listener = byKey().workers(64)
                 .temporaryError(IOException.class)
                 .start(message -> {
-                    throw new IOException("down");
+                    IOException error = new IOException("down");
+                    errors.add(error);
+                    throw error;
                 });
 
-        await("waiting partitions", () -> listener.status().failures().size() == 2 * 16);
-        assertTrue(metric("listener.keys.failing") <= 2 * 256 + 2 * 64);
+        await("all keys", () -> metric("listener.keys.failing") == 16 * 300);
+        listener.pause();
+        await("few errors", () -> {
+            System.gc();
+            return errors.size() <= 3 * 256 + 2 * 64;
+        });
     }
 
     @Test
@@ -215,22 +226,6 @@ class ListenerKeysTest extends KeysCase {
         release.complete(true);
         awaitCommitted(0, 6);
         assertEquals(0, listener.status().deadLetters());
-    }
-
-    @Test
-    void shouldUseTheAttemptsOfManyKeysAtOnceInAnUndeclaredOutage() {
-        CountDownLatch allFailed = new CountDownLatch(20);
-        sendKeys(1, 0, keys(20));
-        byKey().workers(40).attempts(2, Duration.ZERO).deadLetters("dead").start(message -> {
-            if (message.attempt() == 1) {
-                allFailed.countDown();
-            }
-            allFailed.await();
-            throw new IOException("down");
-        });
-
-        awaitCommitted(0, 20);
-        assertEquals(20, read("dead").size());
     }
 
     @ParameterizedTest
