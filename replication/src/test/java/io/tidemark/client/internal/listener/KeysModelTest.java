@@ -300,9 +300,12 @@ class KeysModelTest {
                     throw new AssertionError(violation);
                 }
                 long recordBytes = valueBytes + 200L;
-                long bytesMax =
-                        SHARE_BYTES + Math.min(heapBytes / 4, settings.workers() * recordBytes) + 2 * recordBytes;
-                assertTrue(backlogs.assigned().get(0).ordering().bytes() <= bytesMax, "too much memory");
+                // Woken keys bring the records that they have kept.
+                long wokenBytes = slept.get() == 0 ? 0 : SHARE_BYTES / 16 + recordBytes;
+                long excessBytes = Math.min(heapBytes / 4, settings.workers() * recordBytes);
+                long bytesMax = SHARE_BYTES + excessBytes + wokenBytes + 2 * recordBytes;
+                long bytes = backlogs.assigned().get(0).ordering().bytes();
+                assertTrue(bytes <= bytesMax, () -> "too much memory: " + bytes + " of " + bytesMax);
                 commit();
             }
 
