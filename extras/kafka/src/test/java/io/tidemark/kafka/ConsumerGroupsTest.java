@@ -388,6 +388,21 @@ class ConsumerGroupsTest {
     }
 
     @Test
+    void metadataAboveKafkasLimitIsReturnedAsEmpty() throws Exception {
+        var stored = new io.tidemark.client.OffsetAndMetadata(5, "x".repeat(65_535));
+        cluster.client()
+                .admin()
+                .alterConsumerGroupOffsets("long", Map.of(new io.tidemark.log.TopicPartition("t", 0), stored));
+
+        OffsetAndMetadata read = admin.listConsumerGroupOffsets("long")
+                .partitionsToOffsetAndMetadata()
+                .get()
+                .get(FIRST);
+        assertEquals(5, read.offset());
+        assertEquals("", read.metadata());
+    }
+
+    @Test
     void offsetsOfManyGroupsArriveInRepliesOfBoundedSize() throws Exception {
         var offset = new OffsetAndMetadata(5, "x".repeat(4096));
         var offsets = Map.of(FIRST, offset, SECOND, offset, new TopicPartition("t", 2), offset);

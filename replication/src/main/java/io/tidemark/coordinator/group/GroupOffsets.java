@@ -24,6 +24,7 @@ final class GroupOffsets {
     private final Map<Key, OffsetBlock> blocks = new LinkedHashMap<>(2);
     private Set<UUID> missingTopics = Set.of();
     private long bytes;
+    private long longBytes;
     private long replyBytes;
 
     void put(GroupOffset offset) {
@@ -37,9 +38,11 @@ final class GroupOffsets {
     private void change(Key key, Consumer<OffsetBlock> change) {
         OffsetBlock block = blocks.computeIfAbsent(key, missing -> new OffsetBlock());
         bytes -= block.bytes();
+        longBytes -= block.longBytes();
         replyBytes -= block.replyBytes();
         change.accept(block);
         bytes += block.bytes();
+        longBytes += block.longBytes();
         replyBytes += block.replyBytes();
         if (block.isEmpty()) {
             blocks.remove(key);
@@ -100,6 +103,11 @@ final class GroupOffsets {
 
     long bytes() {
         return bytes;
+    }
+
+    /** Returns the part of {@link #bytes} that is long metadata, such as a listener's failing keys. */
+    long longBytes() {
+        return longBytes;
     }
 
     long replyBytes() {

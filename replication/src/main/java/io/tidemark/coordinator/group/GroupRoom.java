@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
  * Charges one coordinator's groups to the broker's memory, and decides whether they may grow.
  *
  * <p>Three rules protect a group from the others. New groups leave a quarter of the memory free, of which those whose
- * ids are not part of a flood may use a little. Neither a group's offsets nor its members may become larger than the
- * free memory, so the largest groups stop first. While there is room, a group reserves twice what its members need, and
- * within that it can always rebalance.
+ * ids are not part of a flood may use a little. Neither a group's members nor, within that quarter, its offsets may
+ * become larger than the free memory, so the largest groups stop first. While there is room, a group reserves twice
+ * what its members need, and within that it can always rebalance.
  */
 final class GroupRoom {
-    /** What a group is charged. The idle bytes are those of a group without members. */
+    /** What a group is charged. The idle bytes are those of a group without members, less its long metadata. */
     record Charge(long bytes, long idleBytes, long reservedBytes) {
         static final Charge NONE = new Charge(0, 0, 0);
     }
@@ -52,8 +52,15 @@ final class GroupRoom {
                     "the group is too large: group=" + group.id + ", neededBytes=" + replyBytes + ", limit="
                             + GroupLimits.REPLY_BYTES_MAX + "; use several groups");
         }
-        long partBytes = request instanceof GroupRequest.Commit ? group.offsets.bytes() : group.charge.reservedBytes;
-        return growth.heapBytes() <= 0 ? null : checkMemory(group, partBytes + growth.heapBytes(), growth.heapBytes());
+        long added = growth.heapBytes();
+        if (added <= 0) {
+            return null;
+        }
+        if (!(request instanceof GroupRequest.Commit)) {
+            return checkMemory(group, group.charge.reservedBytes + added, added);
+        }
+        boolean hasRoom = memory.usedBytes() + added <= memory.newGroupsLimitBytes();
+        return checkMemory(group, hasRoom ? 0 : group.offsets.bytes() + added, added);
     }
 
     private static GroupLimits.Growth growth(Group group, GroupRequest request) {
@@ -157,7 +164,7 @@ final class GroupRoom {
         long stored = GroupLimits.groupBytes(group.id) + group.protocolTypeBytes() + group.offsets.bytes();
         Charge after = reserved == 0 && !group.exists()
                 ? Charge.NONE
-                : new Charge(stored + reserved, group.hasMembers() ? 0 : stored, reserved);
+                : new Charge(stored + reserved, group.hasMembers() ? 0 : stored - group.offsets.longBytes(), reserved);
         if (!after.equals(before)) {
             int added = Long.signum(after.bytes) - Long.signum(before.bytes);
             groups += added;

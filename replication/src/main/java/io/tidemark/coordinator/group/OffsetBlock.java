@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.wire.GroupOffset;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 
 /**
@@ -13,6 +15,7 @@ import java.util.UUID;
  *
  * <p>Entries are in partition order. Each has a byte for the partition, then the offset, the leader epoch, {@code
  * safeBelow} and the length of the metadata as variable-length numbers, and then the metadata.
+ * Long metadata is kept apart, because each change of its length would copy up to 8 MiB.
  */
 final class OffsetBlock {
     /** Bounds the cost of finding and resizing an entry. */
@@ -20,19 +23,26 @@ final class OffsetBlock {
 
     static final int ENTRY_BYTES_MIN = 5;
 
+    private static final int PACKED_BYTES_MAX = 4096;
     private static final int NUMBERS_BYTES_MAX = 42;
     private static final int DIGIT_BITS = 7;
     private static final int DIGIT_MASK = 0x7f;
 
     private String topic = "";
     private byte[] entries = Member.NO_BYTES;
+    /** By partition. Their entries have no metadata. */
+    private Map<Integer, byte[]> longTexts = Map.of();
+
+    private int longBytes;
     private int count;
     private int metadataBytes;
     /** Where the last search ended. Commits usually list partitions in order. */
     private int lastFound;
 
     void put(GroupOffset offset) {
-        byte[] metadata = offset.metadata().getBytes(UTF_8);
+        byte[] text = offset.metadata().getBytes(UTF_8);
+        boolean isLong = text.length > PACKED_BYTES_MAX;
+        byte[] metadata = isLong ? Member.NO_BYTES : text;
         ByteBuffer entry = ByteBuffer.allocate(NUMBERS_BYTES_MAX + metadata.length);
         entry.put(slot(offset.partition()));
         putNumber(entry, offset.offset() - GroupOffset.OFFSET_MIN);
@@ -40,6 +50,7 @@ final class OffsetBlock {
         putNumber(entry, offset.safeBelow() - GroupOffset.UNCHECKED);
         putNumber(entry, metadata.length);
         replace(offset.partition(), entry.put(metadata).flip());
+        setLongText(offset.partition(), isLong ? text : Member.NO_BYTES);
         count++;
         metadataBytes += metadata.length;
         if (!topic.equals(offset.topic())) {
@@ -49,6 +60,21 @@ final class OffsetBlock {
 
     void remove(int partition) {
         replace(partition, ByteBuffer.allocate(0));
+        setLongText(partition, Member.NO_BYTES);
+    }
+
+    private byte[] longText(int partition) {
+        return longTexts.getOrDefault(partition, Member.NO_BYTES);
+    }
+
+    private void setLongText(int partition, byte[] text) {
+        longBytes += text.length - longText(partition).length;
+        if (text.length > 0) {
+            longTexts = longTexts.isEmpty() ? new HashMap<>() : longTexts;
+            longTexts.put(partition, text);
+        } else if (!longTexts.isEmpty()) {
+            longTexts.remove(partition);
+        }
     }
 
     private void replace(int partition, ByteBuffer entry) {
@@ -69,7 +95,7 @@ final class OffsetBlock {
     /** Returns the length of the partition's metadata in bytes, or -1 if the partition has no offset. */
     int metadataBytesOf(int partition) {
         ByteBuffer in = seek(partition);
-        return isAt(in, partition) ? skipEntry(in) : -1;
+        return isAt(in, partition) ? skipEntry(in) + longText(partition).length : -1;
     }
 
     void addTo(List<GroupOffset> offsets, UUID topicId, int firstPartition) {
@@ -79,7 +105,10 @@ final class OffsetBlock {
             int leaderEpoch = (int) number(in) - 1;
             long safeBelow = number(in) + GroupOffset.UNCHECKED;
             int length = (int) number(in);
-            String metadata = length == 0 ? "" : new String(entries, in.position(), length, UTF_8);
+            byte[] text = longText(partition);
+            String metadata = length > 0
+                    ? new String(entries, in.position(), length, UTF_8)
+                    : text.length > 0 ? new String(text, UTF_8) : "";
             in.position(in.position() + length);
             offsets.add(new GroupOffset(topic, topicId, partition, offset, leaderEpoch, metadata, safeBelow));
         }
@@ -94,11 +123,16 @@ final class OffsetBlock {
     }
 
     long bytes() {
-        return isEmpty() ? 0 : GroupLimits.blockBytes(topic) + entries.length;
+        return isEmpty() ? 0 : GroupLimits.blockBytes(topic) + entries.length + longBytes;
+    }
+
+    /** Returns the part of {@link #bytes} that is long metadata. */
+    long longBytes() {
+        return longBytes;
     }
 
     long replyBytes() {
-        return count * GroupLimits.offsetReplyBytes(topic) + metadataBytes;
+        return count * GroupLimits.offsetReplyBytes(topic) + metadataBytes + longBytes;
     }
 
     /** Returns the entries, positioned at the partition's or at the place for it. */

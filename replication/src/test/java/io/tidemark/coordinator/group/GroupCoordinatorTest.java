@@ -372,6 +372,33 @@ class GroupCoordinatorTest extends CoordinatorCase {
         assertEquals(0, settings.memory().usedBytes());
     }
 
+    // 8 MiB is the default of a broker with a heap of 128 MiB.
+    @Test
+    void shouldHoldLongMetadataInAHundredPartitionsBesideOtherGroups() {
+        restart(8 << 20);
+        List<GroupOffset> offsets = IntStream.range(0, 100)
+                .mapToObj(i -> new GroupOffset("t", TOPIC_ID, i, i, 0, "x".repeat(i == 7 ? 65_535 : 60_000 + i)))
+                .toList();
+        for (int from = 0; from < 100; from += 10) {
+            ok(new GroupRequest.Commit("g", Membership.NONE, offsets.subList(from, from + 10)));
+        }
+        ok(commitTo("other"));
+        restart(8 << 20);
+        assertEquals(offsets, ok(new GroupRequest.FetchOffsets("g")).offsets());
+
+        List<GroupOffset> more = IntStream.range(100, 110)
+                .mapToObj(i -> new GroupOffset("t", TOPIC_ID, i, i, 0, "x".repeat(60_000)))
+                .toList();
+        expect(ErrorCode.GROUP_MAX_SIZE_REACHED, new GroupRequest.Commit("g", Membership.NONE, more));
+
+        List<GroupOffset> shorter = IntStream.range(0, 100)
+                .mapToObj(i -> new GroupOffset("t", TOPIC_ID, i, i, 0, "y".repeat(i % 2)))
+                .toList();
+        ok(new GroupRequest.Commit("g", Membership.NONE, shorter));
+        assertEquals(shorter, ok(new GroupRequest.FetchOffsets("g")).offsets());
+        assertTrue(settings.memory().usedBytes() < 4096);
+    }
+
     @Test
     void shouldRemoveEstablishedGroupsOnlyAfterAWeekAndOnlyForRoom() {
         restart(1 << 20);
