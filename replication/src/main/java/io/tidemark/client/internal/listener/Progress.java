@@ -71,7 +71,7 @@ public record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarke
      * @param dueS the earliest time of its next attempt in epoch seconds, or 0 if that is unknown or it has not failed
      */
     public record Wait(int attempts, int delays, boolean skipsDelays, long dueS) {
-        static final Wait NONE = new Wait(0, 0, false, 0);
+        public static final Wait NONE = new Wait(0, 0, false, 0);
 
         boolean hasDelay() {
             return delays > 0 || skipsDelays;
