@@ -40,7 +40,8 @@ public interface Listener extends AutoCloseable {
 
     /**
      * Returns how many records wait for a {@linkplain Builder#retryAfter delayed retry} by this member. They are
-     * counted once a second, and the sum over all members is that of the group. Never blocks.
+     * counted once a second, and the sum over all members is that of the group. The records that wait behind one with
+     * their key do not count. Never blocks.
      */
     long waiting();
 
@@ -108,15 +109,14 @@ public interface Listener extends AutoCloseable {
          * A slow or failing record then holds up only its key, wherever these methods say that its partition waits.
          * Records without a key have no order.
          *
-         * <p><b>Declare the errors of an outage as {@linkplain #temporaryIf temporary}.</b> Otherwise up to 256 records
-         * of each partition use their attempts at once, and become dead letters.
+         * <p>While no call succeeds, a listener with dead letters and without delays lets one record of each partition
+         * use its attempts. The others get further calls, which count once other records succeed.
          *
          * <p>The committed offset stays at the first unfinished record, and its metadata says what is finished above
          * it. A member without this setting ignores that, and handles those records again.
          *
-         * <p>A partition handles at most 256 keys at once, and waits while that many are failing. It waits earlier if
-         * the listener has more failing keys than one for each 4 KiB of its memory. Records that pile up behind a key
-         * are read from the log again, so the topic must retain them until then.
+         * <p>A partition handles at most 256 keys at once. Besides those, 3,500 can keep failing before it waits. Records
+         * that pile up behind a key are read from the log again, so the topic must retain them until then.
          *
          * <p>{@link #start} throws {@link IllegalArgumentException} if the listener is also {@link #transactional}, and
          * {@link #startBatches} always does.
@@ -128,8 +128,8 @@ public interface Listener extends AutoCloseable {
          * stuck, and the attempts continue.
          *
          * <p>Anything that a handler throws uses an attempt, unless it is temporary. So does a record of
-         * {@code Message.send} that its topic rejects as too large or invalid. The count starts again when the
-         * partition moves to another listener, except for crashes; see {@link #deadLetters}.
+         * {@code Message.send} that its topic rejects as too large or invalid. The count can start again when the
+         * partition moves to another listener, except for delays and crashes; see {@link #deadLetters}.
          *
          * @param count 1 or more
          * @param backoff the pause after the first attempt. It doubles with each further one, up to 30 s. Only the
@@ -145,13 +145,15 @@ public interface Listener extends AutoCloseable {
 
         /**
          * Tries a failed record once more after each of these delays, while its partition continues. <b>Later records
-         * with its key overtake it.</b> After the last delay it becomes a dead letter. Without dead letters, that delay
+         * with its key overtake it, unless the listener is {@link #orderedByKey}.</b>
+         * After the last delay it becomes a dead letter. Without dead letters, that delay
          * repeats. The delays follow the ordinary {@linkplain #attempts(int) attempts}, whose default is then 1.
          * Temporary errors, final errors and crashes use no delay.
          *
          * <p>The record waits in the topic {@code TOPIC.GROUP.tidemark-retry}, which the listener creates, and on which
          * it needs all rights. So a delay lasts through restarts and rebalances. It is a minimum, by the members' wall
-         * clocks. The handler gets the record with its original position and headers, and alone in its batch.
+         * clocks. The handler gets the record with its original position and headers, and alone in its batch. With
+         * {@code orderedByKey}, a record with a key waits in its own topic instead.
          *
          * <p>A changed delay also applies to the records that are waiting for it. If it is removed, they still get
          * their attempt, even from a listener without delays.

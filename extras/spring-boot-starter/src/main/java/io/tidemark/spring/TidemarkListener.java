@@ -31,8 +31,7 @@ public @interface TidemarkListener {
 
     /**
      * Whether only the records of each key keep their order, so that the {@link #workers} share a partition. It cannot
-     * be combined with {@link #transactional} or a batch. Declare the errors of an outage as {@link #temporaryErrors},
-     * or many records use their attempts at once.
+     * be combined with {@link #transactional} or a batch.
      */
     boolean orderedByKey() default false;
 
@@ -44,7 +43,8 @@ public @interface TidemarkListener {
 
     /**
      * The delays after which a failed record is tried again while its partition continues, such as {@code 1m, 10m, 1h}.
-     * Later records with its key overtake it. {@code none} removes the delays of a bean with defaults.
+     * Later records with its key overtake it, unless the listener is {@link #orderedByKey}. {@code none} removes the
+     * delays of a bean with defaults.
      */
     String retryAfter() default "";
 

@@ -133,11 +133,12 @@ public enum MetricName {
             GAUGE, "The high watermark in the last reply minus the position", "group", "topic", "partition"),
     LISTENER_RECORDS_HANDLED(COUNTER, "Records whose handler has returned", "group", "topic"),
     LISTENER_FAILURES(COUNTER, "Failed attempts to handle a record or to store its dead letter", "group", "topic"),
-    LISTENER_RECORDS_DELAYED(COUNTER, "Copies of failed records stored for a retry after a delay", "group", "topic"),
+    LISTENER_RECORDS_DELAYED(COUNTER, "Delays that failed records have begun before a retry", "group", "topic"),
     LISTENER_RECORDS_WAITING(GAUGE, "Records that wait for such a retry by this member", "group", "topic"),
     LISTENER_RECORDS_LOST(
             COUNTER,
-            "Offsets that were read, and then lost in a power failure or an unclean election",
+            "Offsets that were read, and then lost in a power failure or an unclean election. Also one for each key"
+                    + " whose waiting records were deleted",
             "group",
             "topic"),
     LISTENER_RECORDS_REREAD(

@@ -1,7 +1,6 @@
 package io.tidemark.client.internal.listener;
 
 import io.tidemark.client.OffsetAndMetadata;
-import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,9 +9,6 @@ import org.jspecify.annotations.Nullable;
  * only.
  */
 final class OpenKey {
-    /** Compares by difference, because times may wrap. */
-    static final Comparator<OpenKey> BY_RANK = (one, other) -> Long.signum(one.rank - other.rank);
-
     /** See {@link Sleepers}. Only an awake key gets records behind its first. */
     enum State {
         AWAKE,
@@ -32,6 +28,9 @@ final class OpenKey {
 
     State state = State.AWAKE;
     boolean hasSlept;
+
+    /** When it may be woken, while it is asleep. */
+    long wakeNs;
 
     /** When its first record first failed. */
     long failingSinceNs;
@@ -83,12 +82,19 @@ final class OpenKey {
         return !queue.hasLostRecords() && (state == State.AWAKE || (queue.isEmpty() && queue.turn() == null));
     }
 
-    /** Notes that nothing is missing, if that is so. */
+    /** Gives up the missing records below an offset. Returns whether there were any. */
+    boolean skipTo(long offset) {
+        final boolean skips = missingFrom != null && missingFrom.offset() < offset;
+        missingFrom = skips ? new OffsetAndMetadata(offset) : missingFrom;
+        return skips;
+    }
+
+    /** Notes that nothing is missing, if that is so. Such a key leaves its scan, and so does a sleeper. */
     void checkMissing() {
         if (missingFrom != null && missingFrom.offset() >= end && !queue.hasLostRecords()) {
             missingFrom = null;
-            isScanning = false;
         }
+        isScanning &= missingFrom != null && state != State.ASLEEP;
     }
 
     /**

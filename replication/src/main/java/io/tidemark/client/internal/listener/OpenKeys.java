@@ -40,6 +40,9 @@ final class OpenKeys {
     /** A key sleeps if its next attempt is this long after its first failure. The default attempts take less. */
     private static final long AWAKE_NS = TimeUnit.SECONDS.toNanos(5);
 
+    /** Compares by difference, because times may wrap. */
+    private static final Comparator<OpenKey> BY_RANK = (one, other) -> Long.signum(one.rank - other.rank);
+
     private final Supplier<RecordQueue> newQueue;
     private final ListenerSettings settings;
     private final KeyBudget budget;
@@ -53,10 +56,10 @@ final class OpenKeys {
     private final Map<Integer, RecordQueue> former = new HashMap<>();
 
     // A key that has records and no turn is in one of these four, unless it is asleep.
-    private final PriorityQueue<OpenKey> ready = new PriorityQueue<>(OpenKey.BY_RANK);
-    private final PriorityQueue<OpenKey> retrying = new PriorityQueue<>(OpenKey.BY_RANK);
-    private final PriorityQueue<OpenKey> woken = new PriorityQueue<>(OpenKey.BY_RANK);
-    private final PriorityQueue<OpenKey> suspects = new PriorityQueue<>(OpenKey.BY_RANK);
+    private final PriorityQueue<OpenKey> ready = new PriorityQueue<>(BY_RANK);
+    private final PriorityQueue<OpenKey> retrying = new PriorityQueue<>(BY_RANK);
+    private final PriorityQueue<OpenKey> woken = new PriorityQueue<>(BY_RANK);
+    private final PriorityQueue<OpenKey> suspects = new PriorityQueue<>(BY_RANK);
 
     /** Those of the keys that are not asleep. */
     private final Set<OpenKey> missing = new LinkedHashSet<>();
@@ -385,7 +388,6 @@ final class OpenKeys {
         if (queue.size() > kept) {
             key.missFrom(queue.forgetAfter(kept));
         }
-        key.isScanning = false;
         // The status shows the oldest.
         if (!budget.hasRoomForError() && Objects.requireNonNull(queue.retry()).offset() > oldestOffset) {
             queue.forgetError();
@@ -476,8 +478,7 @@ final class OpenKeys {
     int skipTo(long offset, long nowNs) {
         int count = 0;
         for (OpenKey key : all()) {
-            if (key.missingFrom != null && key.missingFrom.offset() < offset) {
-                key.missingFrom = new OffsetAndMetadata(offset);
+            if (key.skipTo(offset)) {
                 update(key, nowNs);
                 count++;
             }

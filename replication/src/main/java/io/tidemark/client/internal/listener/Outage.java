@@ -38,8 +38,9 @@ final class Outage {
     /** Returns whether the turn has failed, and must use no attempt. Call it before the key's queue applies the turn. */
     boolean excuses(OpenKey key, Turn ended, long nowNs) {
         if (ended.finished() > 0) {
-            final Doubt doubt = forget(key);
+            final Doubt doubt = doubts.isEmpty() ? null : doubts.get(key);
             recovery = doubt != null && doubt.isExcused && !ended.isDeadLetter() ? budget.successes() : recovery;
+            onFinished(key);
         }
         if (ended.attempts().error() == null) {
             return false;
@@ -66,12 +67,10 @@ final class Outage {
 
     /** The key's failed record is finished or gone. */
     void onFinished(OpenKey key) {
-        forget(key);
-    }
-
-    private @Nullable Doubt forget(OpenKey key) {
         front = isFront(key) ? null : front;
-        return doubts.isEmpty() ? null : doubts.remove(key);
+        if (!doubts.isEmpty()) {
+            doubts.remove(key);
+        }
     }
 
     void clear() {

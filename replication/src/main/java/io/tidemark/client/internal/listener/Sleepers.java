@@ -38,7 +38,9 @@ final class Sleepers {
     private static final long SCAN_PAUSE_MIN_NS = TimeUnit.MILLISECONDS.toNanos(100);
     private static final long SCAN_PAUSE_MAX_NS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final Comparator<OpenKey> BY_DUE_TIME = OpenKey.BY_RANK.thenComparingInt(key -> key.hash);
+    /** Compares by difference, because times may wrap. */
+    private static final Comparator<OpenKey> BY_DUE_TIME = (one, other) ->
+            one.wakeNs == other.wakeNs ? Integer.compare(one.hash, other.hash) : Long.signum(one.wakeNs - other.wakeNs);
 
     private final KeyBudget budget;
     private final Int2ObjectHashMap<OpenKey> asleep = new Int2ObjectHashMap<>(8, 0.5f, false);
@@ -102,7 +104,7 @@ final class Sleepers {
         admit(key);
         count(0, key.queue.bytes());
         key.state = State.ASLEEP;
-        key.rank = nowNs + key.queue.backoffNs(nowNs);
+        key.wakeNs = nowNs + key.queue.backoffNs(nowNs);
         asleep.put(key.hash, key);
         (mayWakeEarly ? paused : timed).add(key);
     }
@@ -134,7 +136,7 @@ final class Sleepers {
     }
 
     private static long dueInNs(NavigableSet<OpenKey> keys, long nowNs) {
-        return keys.isEmpty() ? Deadlines.FOREVER_NS : Deadlines.left(nowNs, keys.first().rank);
+        return keys.isEmpty() ? Deadlines.FOREVER_NS : Deadlines.left(nowNs, keys.first().wakeNs);
     }
 
     /** Wakes a key that is due, unless enough are woken. */
@@ -161,7 +163,7 @@ final class Sleepers {
         for (int i = 0; i < WOKEN_PER_RECOVERY && !paused.isEmpty(); i++) {
             final OpenKey key = paused.first();
             paused.remove(key);
-            key.rank = nowNs;
+            key.wakeNs = nowNs;
             timed.add(key);
         }
     }
