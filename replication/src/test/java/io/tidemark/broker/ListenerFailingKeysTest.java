@@ -75,7 +75,8 @@ class ListenerFailingKeysTest extends KeysCase {
     void shouldSkipTheDelaysThatARecordHasWaitedOutUntilOneSucceeds() {
         long hourAgo = System.currentTimeMillis() - HOUR.toMillis();
         List.of("bad", "bad", "bad", "good", "bad")
-                .forEach(value -> producer.send(IN.record("key", value).withPartition(0).withTimestamp(hourAgo)));
+                .forEach(value ->
+                        producer.send(IN.record("key", value).withPartition(0).withTimestamp(hourAgo)));
         byKey().retryAfter(Duration.ofMillis(1), Duration.ofMillis(2))
                 .deadLetters("dead")
                 .start(this::handle);
@@ -103,19 +104,23 @@ class ListenerFailingKeysTest extends KeysCase {
     void shouldLetOneRecordAtATimeUseItsAttemptsWhileNothingSucceeds() {
         Map<String, Integer> calls = new ConcurrentHashMap<>();
         sendKeys(1, 0, STUCK);
-        Listener listener = byKey().attempts(2, Duration.ZERO).deadLetters("dead").start(message -> {
-            int count = calls.merge(keyOf(message), 1, Integer::sum);
-            if (keyOf(message).equals(STUCK) && count == 1) {
-                throw new IOException("down");
-            } else if (keyOf(message).equals(STUCK)) {
-                hangOrFinish(message);
-            } else {
-                failNumbered(message);
-            }
-        });
+        Listener listener = byKey().attempts(2, Duration.ZERO)
+                .deadLetters("dead")
+                .start(message -> {
+                    int count = calls.merge(keyOf(message), 1, Integer::sum);
+                    if (keyOf(message).equals(STUCK) && count == 1) {
+                        throw new IOException("down");
+                    } else if (keyOf(message).equals(STUCK)) {
+                        hangOrFinish(message);
+                    } else {
+                        failNumbered(message);
+                    }
+                });
         await("the second attempt", () -> calls.getOrDefault(STUCK, 0) == 2);
         sendKeys(2, 0, keys(300));
-        await("further calls", () -> calls.values().stream().filter(count -> count > 3).count() == 300);
+        await(
+                "further calls",
+                () -> calls.values().stream().filter(count -> count > 3).count() == 300);
         assertEquals(0, listener.status().deadLetters());
 
         release.complete(true);
@@ -140,15 +145,17 @@ class ListenerFailingKeysTest extends KeysCase {
     @Test
     void shouldMakeDeadLettersOfARunOfBadRecordsOnceOthersHaveSucceeded() {
         sendKeys(1, 0, STUCK);
-        Listener listener = byKey().attempts(3, Duration.ZERO).deadLetters("dead").start(message -> {
-            if (!keyOf(message).equals(STUCK)) {
-                failNumbered(message);
-            } else if (message.attempt() == 1) {
-                throw new IOException("down");
-            } else {
-                hangOrFinish(message);
-            }
-        });
+        Listener listener = byKey().attempts(3, Duration.ZERO)
+                .deadLetters("dead")
+                .start(message -> {
+                    if (!keyOf(message).equals(STUCK)) {
+                        failNumbered(message);
+                    } else if (message.attempt() == 1) {
+                        throw new IOException("down");
+                    } else {
+                        hangOrFinish(message);
+                    }
+                });
         await("the first failure", () -> metric("listener.keys.failing") == 1);
         sendKeys(1, 0, keys(200));
         await("all failures", () -> metric("listener.keys.failing") == 201);

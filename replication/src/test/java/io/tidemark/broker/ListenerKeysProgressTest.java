@@ -213,7 +213,10 @@ class ListenerKeysProgressTest extends KeysCase {
 
     @Test
     void shouldBeStuckOnceAKeyNeedsDeletedRecordsWithoutAnyReset() {
-        client.admin().alterConsumerGroupOffsets("g", Map.of(FIRST, new OffsetAndMetadata(0), new TopicPartition("in", 1), new OffsetAndMetadata(0)));
+        client.admin()
+                .alterConsumerGroupOffsets(
+                        "g",
+                        Map.of(FIRST, new OffsetAndMetadata(0), new TopicPartition("in", 1), new OffsetAndMetadata(0)));
         Listener listener = deleteBehindAStuckKey(OffsetReset.NONE);
 
         awaitFailure(listener, OffsetOutOfRangeException.class);

@@ -79,7 +79,11 @@ final class Backlogs implements RecordHandler {
         this.context = context;
         this.report = report;
         this.topics = topics;
-        this.keyBudget = new KeyBudget(context.settings().workers(), heapBytes, clientSlept, context.clock().nanoTime());
+        this.keyBudget = new KeyBudget(
+                context.settings().workers(),
+                heapBytes,
+                clientSlept,
+                context.clock().nanoTime());
         this.tasks = new WorkerTasks(context.settings(), report);
     }
 
@@ -114,8 +118,7 @@ final class Backlogs implements RecordHandler {
         owner.resume(partitions);
         consumer = owner;
         assigned = partitions.stream()
-                .map(name ->
-                        known.computeIfAbsent(name, key -> new Backlog(name, context, report, topics, keyBudget)))
+                .map(name -> known.computeIfAbsent(name, key -> new Backlog(name, context, report, topics, keyBudget)))
                 .toList();
         assigned.forEach(backlog -> backlog.onAssigned(owner));
         places.clear();
@@ -233,7 +236,7 @@ final class Backlogs implements RecordHandler {
             failingKeys += ordering.failingKeys();
             waitNs = Math.min(waitNs, ordering.waitNs(nowNs));
         }
-        keyBudget.limit(shareBytes, assigned.size(), failingKeys, busy);
+        keyBudget.limit(shareBytes, assigned.size(), failingKeys, busy, nowNs);
         final long limitBytes = limitBytes();
         for (Backlog backlog : all) {
             backlog.limit(limitBytes, nowNs);

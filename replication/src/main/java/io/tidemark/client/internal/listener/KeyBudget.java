@@ -20,13 +20,18 @@ final class KeyBudget {
     /** The quick retries of a partition may take this long of all workers. */
     private static final long RETRIES_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
+    /** Outlasts the gap between two fetches, in which slow retries would take half of the workers. */
+    private static final long BUSY_NS = TimeUnit.MILLISECONDS.toNanos(500);
+
     private final int workers;
     private final long clientSleptMax;
     private final AtomicInteger clientSlept;
     private final Set<OpenKey> probing = new HashSet<>();
     private long shareBytes;
     private int keysMax = Progress.KEYS_MAX;
-    private boolean isBusy;
+
+    /** Until then, new records count as waiting. */
+    private long busyEndNs;
 
     /** The open keys that sleep or have slept, and the memory of the sleepers' records. */
     private int slept;
@@ -45,6 +50,7 @@ final class KeyBudget {
         this.workers = workers;
         this.clientSleptMax = heapBytes / HEAP_BYTES_PER_SLEEPER;
         this.clientSlept = clientSlept;
+        this.busyEndNs = nowNs;
         this.nextProbeNs = nowNs;
         this.lastSuccessNs = nowNs;
     }
@@ -54,9 +60,9 @@ final class KeyBudget {
      *
      * @param demand the turns that are running or could begin
      */
-    void limit(long bytes, int partitions, long failingKeys, long demand) {
+    void limit(long bytes, int partitions, long failingKeys, long demand, long nowNs) {
         shareBytes = bytes;
-        isBusy = demand > workers;
+        busyEndNs = demand > workers ? nowNs + BUSY_NS : busyEndNs;
         // In an outage, 256 errors for each of 100 partitions would take 100 MiB. So they get as much as the records.
         final long allowed = Math.max(Progress.KEYS_MAX, shareBytes / FAILURE_BYTES);
         final long share = Math.max(1, allowed / Math.max(1, partitions));
@@ -97,7 +103,8 @@ final class KeyBudget {
      * of 64 workers for ever. So they get at most half. While new records wait, one begins every 3 s.
      */
     boolean mayProbe(long nowNs) {
-        return probing.size() < Math.max(1, workers / 2) && (!isBusy || Deadlines.passed(nowNs, nextProbeNs));
+        return probing.size() < Math.max(1, workers / 2)
+                && (Deadlines.passed(nowNs, busyEndNs) || Deadlines.passed(nowNs, nextProbeNs));
     }
 
     void beginProbe(OpenKey key, long nowNs) {
@@ -111,7 +118,8 @@ final class KeyBudget {
 
     /** Counts a turn of the current assignment. */
     void onEnded(Turn ended, long nowNs) {
-        final int handled = ended.isDeadLetter() ? 0 : ended.finished() - ended.delayed().size();
+        final int handled =
+                ended.isDeadLetter() ? 0 : ended.finished() - ended.delayed().size();
         if (handled > 0) {
             successes += handled;
             lastSuccessNs += Deadlines.left(lastSuccessNs, ended.startNs());

@@ -76,7 +76,11 @@ final class KeyOrdering implements Ordering {
         this.settings = context.settings();
         this.report = report;
         this.topics = topics;
-        this.keys = new OpenKeys(() -> new RecordQueue(name, context, report), settings, budget, context.clock().nanoTime());
+        this.keys = new OpenKeys(
+                () -> new RecordQueue(name, context, report),
+                settings,
+                budget,
+                context.clock().nanoTime());
         this.scans = new Scans(name, context, report, keys, cursor);
     }
 
@@ -300,7 +304,7 @@ final class KeyOrdering implements Ordering {
 
     @Override
     public void tidy(Limits limits, long nowNs) {
-        keys.wake(nowNs);
+        keys.sleepAndWake(nowNs);
         keys.limit(limits.bytesMax() / 2, nowNs);
         if (pendingLoss != null && !hasCopiesToFinish()) {
             dropLost(pendingLoss, nowNs);
@@ -408,7 +412,8 @@ final class KeyOrdering implements Ordering {
             isExiting |= exits;
             if (at != null) {
                 final int crashes = keys.search().crashesToStore(at.offset(), isLast && !exits ? null : turn);
-                unfinished.add(new Progress.Key(key.hash, at.offset(), crashes, key.queue.waitAt(at.offset(), nowMs, nowNs)));
+                unfinished.add(
+                        new Progress.Key(key.hash, at.offset(), crashes, key.queue.waitAt(at.offset(), nowMs, nowNs)));
                 first = at.offset() < first.offset() ? at : first;
             }
         }

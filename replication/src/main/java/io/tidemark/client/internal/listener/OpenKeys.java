@@ -224,7 +224,7 @@ final class OpenKeys {
         if (count > Progress.KEYS_MAX) {
             sleepers.admit(key);
         }
-        if (retry != null && search.crashesAt(retry.offset()) == 0 && maySleep(key, retry)) {
+        if (retry != null && maySleep(key) && !hasCrashed(key)) {
             key.failingSinceNs = nowNs - Sleepers.PAUSE_MAX_NS;
             sleep(key, !retry.isInDelay(), nowNs);
         }
@@ -359,23 +359,36 @@ final class OpenKeys {
             outage.onFinished(key);
         } else if (isExcused && outage.isFront(key)) {
             key.queue.retryAt(nowNs + settings.backoffNs());
-        } else if ((isExcused || needsSleep(key, retry)) && !outage.isFront(key) && maySleep(key, retry)) {
-            if (retry.isEndless()) {
-                key.queue.retryAt(retry.dueNs() + sleepers.extraPauseNs(nowNs - key.failingSinceNs));
-            }
-            // The record has not ended the process. It would otherwise run in isolation for days.
-            search.onTemporaryError(retry.offset());
-            sleep(key, retry.isEndless(), nowNs);
+        } else if ((isExcused || retry.dueNs() - key.failingSinceNs >= AWAKE_NS || hasTooManyAwake())
+                && maySleep(key)) {
+            sleepAfterFailure(key, nowNs);
         }
     }
 
-    private boolean needsSleep(OpenKey key, Retry retry) {
-        return retry.dueNs() - key.failingSinceNs >= AWAKE_NS || !budget.mayStayAwake(failingAwake());
+    private boolean hasTooManyAwake() {
+        return !budget.mayStayAwake(failingAwake());
+    }
+
+    private boolean hasCrashed(OpenKey key) {
+        return search.crashesAt(Objects.requireNonNull(key.queue.retry()).offset()) > 0;
+    }
+
+    private void sleepAfterFailure(OpenKey key, long nowNs) {
+        final Retry retry = Objects.requireNonNull(key.queue.retry());
+        if (retry.isEndless()) {
+            key.queue.retryAt(retry.dueNs() + sleepers.extraPauseNs(nowNs - key.failingSinceNs));
+        }
+        // The record has not ended the process. It would otherwise run in isolation for days.
+        search.onTemporaryError(retry.offset());
+        sleep(key, retry.isEndless(), nowNs);
     }
 
     /** A dead letter needs its error, and the copies in the retry topic have had their wait. */
-    private boolean maySleep(OpenKey key, Retry retry) {
-        return !retry.isDead(settings)
+    private boolean maySleep(OpenKey key) {
+        final Retry retry = key.queue.retry();
+        return retry != null
+                && !retry.isDead(settings)
+                && !outage.isFront(key)
                 && !retry.isDelayed()
                 && !settings.holdsCopies()
                 && key.queue.turn() == null
@@ -396,8 +409,16 @@ final class OpenKeys {
         sleepers.add(key, mayWakeEarly, nowNs);
     }
 
-    /** Wakes the sleepers that are due, as far as there is room for them. */
-    void wake(long nowNs) {
+    /** Wakes the sleepers that are due, as far as there is room. If failures have become slow, more keys sleep. */
+    void sleepAndWake(long nowNs) {
+        while (!retrying.isEmpty()
+                && hasTooManyAwake()
+                && maySleep(retrying.element())
+                && !hasCrashed(retrying.element())) {
+            final OpenKey key = Objects.requireNonNull(take(retrying));
+            sleepAfterFailure(key, nowNs);
+            update(key, nowNs);
+        }
         while (!isCrowded()) {
             final OpenKey key = sleepers.wakeNext(idleBytesMax / 4, nowNs);
             if (key == null) {

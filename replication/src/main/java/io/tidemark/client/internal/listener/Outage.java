@@ -57,8 +57,9 @@ final class Outage {
             doubt = new Doubt(nowNs, budget.successes(), false);
         }
         final long successes = budget.successes() - doubt.successes;
-        final boolean isBad =
-                successes > 0 && successes * FAILING_PER_SUCCESS >= doubts.size() && budget.hasSucceededSince(doubt.sinceNs);
+        final boolean isBad = successes > 0
+                && successes * FAILING_PER_SUCCESS >= doubts.size()
+                && budget.hasSucceededSince(doubt.sinceNs);
         final boolean isExcused = !isFirst && !isBad && !isFront(key);
         doubts.put(key, new Doubt(doubt.sinceNs, doubt.successes, isExcused));
         front = front == null ? key : front;

@@ -166,7 +166,8 @@ final class RecordQueue {
             final long maxNs = delay < 0
                     ? Sleepers.PAUSE_MAX_NS
                     : TimeUnit.MILLISECONDS.toNanos(settings.delaysMs().get(delay));
-            final long leftMs = TimeUnit.SECONDS.toMillis(wait.dueS()) - context.retries().nowMs();
+            final long leftMs =
+                    TimeUnit.SECONDS.toMillis(wait.dueS()) - context.retries().nowMs();
             retry = Retry.stored(offset, wait, known, nowNs + Math.min(maxNs, TimeUnit.MILLISECONDS.toNanos(leftMs)));
             retryEpoch = -1;
         }
@@ -425,7 +426,8 @@ final class RecordQueue {
         if (finished > 0) {
             final Retry previous = retry;
             retry = null;
-            skipsDelays = ended.isDeadLetter() && (skipsDelays || Objects.requireNonNull(previous).delays() > 0);
+            skipsDelays = ended.isDeadLetter()
+                    && (skipsDelays || Objects.requireNonNull(previous).delays() > 0);
             passed = Positions.after(taken, finished);
             finishedBelow = taken.get(finished - 1).offset() + 1;
             final List<Turn.Delayed> stored = ended.sendFailure() == null ? ended.delayed() : List.of();
@@ -495,6 +497,8 @@ final class RecordQueue {
     }
 
     private long waitedMs(ConsumedRecord record) {
-        return skipsDelays && record.timestamp() >= 0 ? Math.max(0, context.retries().nowMs() - record.timestamp()) : 0;
+        return skipsDelays && record.timestamp() >= 0
+                ? Math.max(0, context.retries().nowMs() - record.timestamp())
+                : 0;
     }
 }

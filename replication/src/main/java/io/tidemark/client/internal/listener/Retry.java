@@ -57,7 +57,11 @@ record Retry(
         private static final long serialVersionUID = 1L;
 
         NotKeptException() {
-            super("the error of the last attempt is no longer known; see the log, or the next attempt", null, false, false);
+            super(
+                    "the error of the last attempt is no longer known; see the log, or the next attempt",
+                    null,
+                    false,
+                    false);
         }
     }
 
@@ -74,7 +78,8 @@ record Retry(
     static Retry stored(long offset, Progress.Wait wait, @Nullable Retry known, long dueNs) {
         final Retry last = known == null ? of(offset, 0, NOT_KEPT, false, dueNs) : known;
         final int attempts = Math.max(last.attempts, wait.attempts());
-        return new Retry(offset, attempts, 0, last.error, last.finalError, dueNs, OptionalLong.empty(), null, wait.delays());
+        return new Retry(
+                offset, attempts, 0, last.error, last.finalError, dueNs, OptionalLong.empty(), null, wait.delays());
     }
 
     Retry dueAt(long timeNs) {
@@ -94,7 +99,8 @@ record Retry(
             final long firstNs = Math.max(BACKOFF_MIN_NS, waits ? settings.backoffNs() : 0);
             final long pauseNs = doubled(firstNs, outages, OUTAGE_BACKOFF_MAX_NS);
             final OptionalLong sinceNs = waits ? OptionalLong.of(waitingSinceNs.orElse(startNs)) : waitingSinceNs;
-            return new Retry(offset, attempts, outages + 1, next, finalError, nowNs + pauseNs, sinceNs, delayedError, delays);
+            return new Retry(
+                    offset, attempts, outages + 1, next, finalError, nowNs + pauseNs, sinceNs, delayedError, delays);
         }
         if (cause == Cause.HANDLER && settings.delaysAfter(attempts + 1)) {
             return delayed(offset, attempts + 1, next, nowNs);

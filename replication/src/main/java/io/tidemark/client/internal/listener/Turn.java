@@ -207,8 +207,9 @@ final class Turn implements Runnable {
         while (!isPaused.get() && !isAbandoned) {
             final List<ProducerRecord> sends = attempts.run(records, count, attempt);
             if (sends == null) {
-                final boolean mayCopy =
-                        !isAbandoned && context.retries.isReady() && !context.settings.delaysInOrder(records.get(count));
+                final boolean mayCopy = !isAbandoned
+                        && context.retries.isReady()
+                        && !context.settings.delaysInOrder(records.get(count));
                 final Throwable error = mayCopy ? attempts.takeErrorToDelay(attempt) : null;
                 if (error == null) {
                     return;

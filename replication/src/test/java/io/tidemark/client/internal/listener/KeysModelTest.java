@@ -105,7 +105,8 @@ class KeysModelTest {
             long backoffNs = MILLISECONDS.toNanos(pick(0, 200));
             long foreverNs = Long.MAX_VALUE / 8;
             settings = new ListenerSettings(
-                    "in", "g", workers, attempts, backoffNs, null, false, null, 0, foreverNs, 1, config, delaysMs, true, 0);
+                    "in", "g", workers, attempts, backoffNs, null, false, null, 0, foreverNs, 1, config, delaysMs, true,
+                    0);
             member = new Member();
         }
 
@@ -138,7 +139,9 @@ class KeysModelTest {
         }
 
         private boolean isStuck(ConsumedRecord record) {
-            return isStuck && record.key() != null && Integer.parseInt(new String(record.key(), UTF_8)) % 100 <= stuckPercent;
+            return isStuck
+                    && record.key() != null
+                    && Integer.parseInt(new String(record.key(), UTF_8)) % 100 <= stuckPercent;
         }
 
         private void stepUntil(String what, BooleanSupplier condition) {
@@ -198,7 +201,9 @@ class KeysModelTest {
             Progress progress = Progress.decode(stored, log.topicId, 0);
             int end = log.entries.size() - random.nextInt(Math.min(100, log.entries.size()) + 1);
             boolean keepsProgress = progress == null
-                    || (end > 0 && log.positionAt(end).leaderEpoch() >= progress.cursor().leaderEpoch());
+                    || (end > 0
+                            && log.positionAt(end).leaderEpoch()
+                                    >= progress.cursor().leaderEpoch());
             truncate(end);
             stored = Progress.restored(stored, log.restore(new UUID(random.nextLong(), 2)), offset -> 0);
             stored = new OffsetAndMetadata(stored.offset(), stored.offset() == 0 ? -1 : 0, stored.metadata());
@@ -219,7 +224,9 @@ class KeysModelTest {
         private void append(int count) {
             for (int i = 0; i < count; i++) {
                 int kind = random.nextInt(20);
-                String key = kind == 0 && !settings.hasDelays() ? null : kind < 6 ? STUCK_KEY : Integer.toString(random.nextInt(keyCount));
+                String key = kind == 0 && !settings.hasDelays()
+                        ? null
+                        : kind < 6 ? STUCK_KEY : Integer.toString(random.nextInt(keyCount));
                 log.append(key, kind == 19 ? null : new byte[random.nextInt(valueBytes)]);
             }
         }
@@ -283,7 +290,8 @@ class KeysModelTest {
 
             /** Returns whether stuck keys have used up the sleepers' memory and the places. */
             boolean isBlocked() {
-                return slept.get() >= heapBytes / 6400 && backlogs.assigned().get(0).ordering().keysFailure() != null;
+                return slept.get() >= heapBytes / 6400
+                        && backlogs.assigned().get(0).ordering().keysFailure() != null;
             }
 
             void step() {
@@ -312,14 +320,16 @@ class KeysModelTest {
             private void commit() {
                 OffsetAndMetadata offset = backlogs.committable(false).get(NAME);
                 checkExact(offset);
-                versions.add(offset.metadata().isEmpty() ? "" : offset.metadata().substring(0, 16));
+                versions.add(
+                        offset.metadata().isEmpty() ? "" : offset.metadata().substring(0, 16));
                 if (random.nextInt(4) == 0) {
                     stored = offset;
                     storedFinished = (BitSet) finished.clone();
                     storedDueNs = new HashMap<>(dueNs);
                     // The listener learns of a failure when it applies the turn.
-                    backlogs.tasks().turns().forEach(turn -> turn.records()
-                            .forEach(record -> storedDueNs.remove(record.offset())));
+                    backlogs.tasks()
+                            .turns()
+                            .forEach(turn -> turn.records().forEach(record -> storedDueNs.remove(record.offset())));
                 }
             }
 
