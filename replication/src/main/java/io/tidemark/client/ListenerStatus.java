@@ -27,9 +27,9 @@ public record ListenerStatus(
     public enum State {
         /** It waits for its first assignment, or for the end of a rebalance. */
         JOINING,
-        /** It handles the records of its partitions, if it has any. Some of them may wait for a retry. */
+        /** It handles the records of its partitions, if it has any. Some may wait for a retry, and keys be stuck. */
         RUNNING,
-        /** One of its failures is {@linkplain Failure#isStuck stuck}. The other partitions or keys continue. */
+        /** One of its failures {@linkplain Failure#stopsPartition stops a partition}. The others may continue. */
         STUCK,
         /** It has ended, because its client has failed or its embedded broker has stopped. */
         FAILED,
@@ -45,8 +45,20 @@ public record ListenerStatus(
      * @param attempts how often the record has failed
      * @param error the last error
      * @param isStuck false while a record has attempts left, or a failed request may still be a passing one
+     * @param holdsOnlyKey whether only the later records of its key wait, and the partition's other keys continue
      */
-    public record Failure(int partition, long offset, int attempts, Throwable error, boolean isStuck) {}
+    public record Failure(
+            int partition, long offset, int attempts, Throwable error, boolean isStuck, boolean holdsOnlyKey) {
+        /** Creates a failure that holds up a whole partition, or more. */
+        public Failure(int partition, long offset, int attempts, Throwable error, boolean isStuck) {
+            this(partition, offset, attempts, error, isStuck, false);
+        }
+
+        /** Returns whether this is stuck, and holds up at least one whole partition. */
+        public boolean stopsPartition() {
+            return isStuck && !holdsOnlyKey;
+        }
+    }
 
     /** Returns whether the listener is joining or running. */
     public boolean isHealthy() {

@@ -91,8 +91,9 @@ abstract class ListenerCase {
     static ListenerStatus.Failure awaitStuck(Listener listener) {
         AtomicReference<ListenerStatus> status = new AtomicReference<>();
         await(
-                "a stuck listener",
-                () -> status.updateAndGet(old -> listener.status()).state() == ListenerStatus.State.STUCK);
+                "a stuck failure",
+                () -> status.updateAndGet(old -> listener.status()).failures().stream()
+                        .anyMatch(ListenerStatus.Failure::isStuck));
         return status.get().failures().stream()
                 .filter(ListenerStatus.Failure::isStuck)
                 .findFirst()

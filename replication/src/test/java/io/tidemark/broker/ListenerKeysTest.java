@@ -140,7 +140,8 @@ class ListenerKeysTest extends KeysCase {
             assertEquals(
                     List.of(1L),
                     failures.stream().map(ListenerStatus.Failure::offset).toList());
-            assertTrue(failures.get(0).isStuck());
+            assertTrue(failures.get(0).isStuck() && failures.get(0).holdsOnlyKey());
+            assertEquals(ListenerStatus.State.RUNNING, listener.status().state());
             listener.close();
             String lines = String.join("\n", log.remaining());
             assertTrue(lines.contains("a key is stuck at a record that keeps failing"), lines);
@@ -163,6 +164,7 @@ class ListenerKeysTest extends KeysCase {
         awaitFinished(1);
         assertEquals(0, awaitStuck(listener).offset());
         assertEquals(1, listener.status().failures().size());
+        assertTrue(listener.status().isHealthy());
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.tidemark.statemachine.MachineStatus;
 import io.tidemark.statemachine.Replicated;
 import io.tidemark.text.LogText;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,7 @@ import org.springframework.beans.factory.ObjectProvider;
 final class HealthCheck {
     private static final long REPLY_WAIT_MS = 2000;
     private static final int CAUSES_MAX = 32;
+    private static final int FAILURES_MAX = 20;
     private static final List<String> WORST_FIRST = List.of("DOWN", "OUT_OF_SERVICE", "DISK_FULL", "UNKNOWN", "UP");
 
     /** A status code of Actuator, and its details. */
@@ -87,7 +89,7 @@ final class HealthCheck {
         return new Result(worse(base.status(), problems.isEmpty() ? "UP" : "OUT_OF_SERVICE"), details);
     }
 
-    private static Result withListeners(Result base, List<ListenerStatus> listeners) {
+    static Result withListeners(Result base, List<ListenerStatus> listeners) {
         if (listeners.isEmpty()) {
             return base;
         }
@@ -108,7 +110,12 @@ final class HealthCheck {
             details.put("partitions", listener.partitions().size());
             details.put(
                     "failures",
-                    listener.failures().stream().map(HealthCheck::describe).toList());
+                    listener.failures().stream()
+                            .sorted(Comparator.comparing(failure -> !failure.stopsPartition()))
+                            .limit(FAILURES_MAX)
+                            .map(HealthCheck::describe)
+                            .toList());
+            details.put("omittedFailures", Math.max(0, listener.failures().size() - FAILURES_MAX));
             described.add(details);
         }
         Map<String, Object> details = new LinkedHashMap<>(base.details());
@@ -122,6 +129,7 @@ final class HealthCheck {
         details.put("offset", failure.offset());
         details.put("attempts", failure.attempts());
         details.put("stuck", failure.isStuck());
+        details.put("onlyKey", failure.holdsOnlyKey());
         details.put("error", LogText.escape(failure.error()));
         Stream.iterate(failure.error().getCause(), Objects::nonNull, Throwable::getCause)
                 .limit(CAUSES_MAX)

@@ -100,8 +100,13 @@ final class Backlog {
         pause(true);
     }
 
-    /** Adds the oldest stuck or failed record, and what holds up the whole partition. Thread-safe. */
-    void addFailures(List<ListenerStatus.Failure> to, ListenerStatus.@Nullable Failure hung, long nowNs) {
+    /**
+     * Adds the oldest stuck or failed record, and what holds up the whole partition. Thread-safe.
+     *
+     * @param otherKeysRun whether the listener is ordered by key, and has workers that do not hang
+     */
+    void addFailures(
+            List<ListenerStatus.Failure> to, ListenerStatus.@Nullable Failure hung, boolean otherKeysRun, long nowNs) {
         final int partition = holdsCopies ? -1 : name.partition();
         final ListenerStatus.Failure oldest = Stream.of(hung, ordering.failure(nowNs))
                 .filter(Objects::nonNull)
@@ -110,10 +115,11 @@ final class Backlog {
         final Throwable keysFailure = ordering.keysFailure();
         final Throwable unreadable = readFailure;
         if (oldest != null) {
-            to.add(oldest);
+            to.add(new ListenerStatus.Failure(
+                    oldest.partition(), oldest.offset(), oldest.attempts(), oldest.error(), oldest.isStuck(), otherKeysRun));
         }
-        if (oldest != null && keysFailure != null) {
-            to.add(new ListenerStatus.Failure(partition, -1, 0, keysFailure, oldest.isStuck()));
+        if (keysFailure != null) {
+            to.add(new ListenerStatus.Failure(partition, -1, 0, keysFailure, true));
         }
         if (unreadable != null) {
             to.add(new ListenerStatus.Failure(partition, -1, 0, unreadable, true));

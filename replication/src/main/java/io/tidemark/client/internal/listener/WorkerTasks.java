@@ -55,6 +55,11 @@ final class WorkerTasks {
         return settings.workers() + spareWorkers;
     }
 
+    /** Returns whether a spare worker replaces that of each overdue turn. Thread-safe. */
+    boolean hasSpareWorkers(long nowNs) {
+        return turns().filter(turn -> turn.isOverdue(nowNs)).count() <= SPARE_WORKERS;
+    }
+
     /** Returns the number of workers that such tasks have or wait for. */
     int workersOf(Predicate<WorkerTask> isCounted) {
         int count = 0;
