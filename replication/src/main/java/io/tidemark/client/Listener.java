@@ -235,8 +235,9 @@ public interface Listener extends AutoCloseable {
         Builder<T> executor(Executor executor);
 
         /**
-         * Sets how long a close or a rebalance waits for running handlers: up to an hour, default 30 s. The listener
-         * then interrupts them, and their records are delivered again.
+         * Sets how long a stop or a close waits for running handlers: up to an hour, default 30 s. The listener then
+         * interrupts them, and their records are delivered again, even if a handler ignores that and still runs. A
+         * rebalance waits up to the consumer's {@code maxPollInterval} instead.
          */
         Builder<T> stopTimeout(Duration timeout);
 

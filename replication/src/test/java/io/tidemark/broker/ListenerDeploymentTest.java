@@ -40,10 +40,11 @@ class ListenerDeploymentTest extends ListenerCase {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"plain", "transactional", "delays"})
+    @ValueSource(strings = {"plain", "transactional", "delays", "keys"})
     void shouldKeepTheOtherListenersRunning(String kind) throws InterruptedException {
         client.admin().addPartitionsAllowingReordering("in", 6, List.of());
-        start(kind);
+        // The slow handler outlasts this timeout, which must not apply to a move.
+        start(kind, Duration.ZERO);
         awaitShares(6);
         Listener second = start(kind);
         awaitShares(3, 3);
@@ -72,6 +73,21 @@ class ListenerDeploymentTest extends ListenerCase {
         assertEquals(
                 handled.stream().sorted().toList(),
                 values(read("out")).stream().sorted().toList());
+    }
+
+    @Test
+    void shouldMoveAPartitionWhoseHandlerOutlastsThePollInterval() throws InterruptedException {
+        listen().stopTimeout(Duration.ofHours(1))
+                .consumer(config -> config.heartbeatInterval(HEARTBEAT).maxPollInterval(Duration.ofMillis(500)))
+                .start(message -> {
+                    entered.countDown();
+                    released.await();
+                });
+        send(1, "hangs");
+        entered.await();
+
+        start("plain");
+        awaitHandled("hangs");
     }
 
     @Test
@@ -125,12 +141,18 @@ class ListenerDeploymentTest extends ListenerCase {
     }
 
     private Listener start(String kind) {
+        return start(kind, Duration.ofHours(1));
+    }
+
+    private Listener start(String kind, Duration stopTimeout) {
         Listener.Builder<String> builder =
-                listen().stopTimeout(Duration.ofHours(1)).consumer(config -> config.heartbeatInterval(HEARTBEAT));
+                listen().stopTimeout(stopTimeout).consumer(config -> config.heartbeatInterval(HEARTBEAT));
         if (kind.equals("transactional")) {
             builder.transactional();
         } else if (kind.equals("delays")) {
             builder.retryAfter(Duration.ofSeconds(1));
+        } else if (kind.equals("keys")) {
+            builder.orderedByKey();
         }
         return builder.start(message -> {
             if (message.value().equals("slow")) {

@@ -182,6 +182,7 @@ class ListenerKeysTest extends KeysCase {
         ListenerStatus.Failure whole = listener.status().failures().get(1);
         assertEquals(List.of(0, -1L), List.of(whole.partition(), whole.offset()));
         assertTrue(whole.error().getMessage().startsWith("a whole partition waits"));
+        assertEquals(ListenerStatus.State.STUCK, listener.status().state());
         assertEquals(3756, metric("listener.keys.failing"));
         awaitCommitted(0, 1);
         await("all of them in a commit", () -> commit().metadata().startsWith("tidemark.keys:2:3757:"));

@@ -164,12 +164,14 @@ class ListenerStopTest extends ListenerCase {
         CompletableFuture<Boolean> release = new CompletableFuture<>();
         AtomicInteger calls = new AtomicInteger();
         send(0, "a");
-        Listener listener = listen().workers(2).stopTimeout(Duration.ZERO).start(message -> {
-            if (message.value().equals("a") && calls.incrementAndGet() == 1) {
-                release.join();
-            }
-            handle(message);
-        });
+        Listener listener = listen().workers(2)
+                .consumer(config -> config.maxPollInterval(Duration.ofMillis(50)))
+                .start(message -> {
+                    if (message.value().equals("a") && calls.incrementAndGet() == 1) {
+                        release.join();
+                    }
+                    handle(message);
+                });
         await("the handler", () -> calls.get() == 1);
         client.admin().addPartitionsAllowingReordering("in", 3, List.of());
         await("the rebalance", () -> listener.status().partitions().size() == 3);

@@ -64,7 +64,7 @@ public @interface TidemarkListener {
     /** The name of the {@link java.util.concurrent.Executor} bean that runs the method. */
     String executor() default "";
 
-    /** How long a shutdown or a rebalance waits for the method, such as {@code 1m}. */
+    /** How long a stop or a shutdown waits for the method, such as {@code 1m}. */
     String stopTimeout() default "";
 
     /** The name for {@link ListenerRegistry}. By default it is the bean's name, a dot and the method's name. */

@@ -148,7 +148,10 @@ public enum MetricName {
     LISTENER_DEAD_LETTERS(COUNTER, "Dead letters stored", "group", "topic"),
     LISTENER_BUFFER_USED_BYTES(GAUGE, "Memory of the records that wait for their handler", "group", "topic"),
     LISTENER_STUCK(
-            GAUGE, "1 if a whole partition is stuck, or the listener cannot read or commit, or has failed", "group", "topic"),
+            GAUGE,
+            "1 if a whole partition is stuck, or the listener cannot read or commit, or has failed",
+            "group",
+            "topic"),
     LISTENER_STUCK_OFFSET(
             GAUGE,
             "The offset of a record at which a partition, or its oldest stuck key, waits",

@@ -116,7 +116,12 @@ final class Backlog {
         final Throwable unreadable = readFailure;
         if (oldest != null) {
             to.add(new ListenerStatus.Failure(
-                    oldest.partition(), oldest.offset(), oldest.attempts(), oldest.error(), oldest.isStuck(), otherKeysRun));
+                    oldest.partition(),
+                    oldest.offset(),
+                    oldest.attempts(),
+                    oldest.error(),
+                    oldest.isStuck(),
+                    otherKeysRun));
         }
         if (keysFailure != null) {
             to.add(new ListenerStatus.Failure(partition, -1, 0, keysFailure, true));

@@ -88,7 +88,8 @@ final class ClientListener {
         final Map<Backlog, ListenerStatus.Failure> hung =
                 new HashMap<>(backlogs().tasks().overdue(assigned, nowNs));
         final List<ListenerStatus.Failure> failures = new ArrayList<>();
-        final boolean otherKeysRun = settings.isOrderedByKey() && backlogs().tasks().hasSpareWorkers(nowNs);
+        final boolean otherKeysRun =
+                settings.isOrderedByKey() && backlogs().tasks().hasSpareWorkers(nowNs);
         assigned.forEach(backlog -> backlog.addFailures(failures, hung.remove(backlog), otherKeysRun, nowNs));
         failures.addAll(hung.values());
         final List<Integer> partitions = assigned.stream()

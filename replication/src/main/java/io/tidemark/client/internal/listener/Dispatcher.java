@@ -287,13 +287,18 @@ final class Dispatcher implements RetryTopics.Watcher {
         consumer.seekToCommitted();
     }
 
-    /** Lets the running handlers finish, commits, and drops the backlogs. */
+    /**
+     * Lets the running handlers finish, commits, and drops the backlogs. The next owner would overtake a handler that
+     * ignores its interrupt, so a rebalance waits until each is overdue. Partitions that are lost have moved already.
+     */
     private void release(boolean mayCommit) {
         report.isMember(false);
         final long stopDeadlineNs = Deadlines.after(clock.nanoTime(), settings.stopTimeoutNs());
         while (!scheduler.cancelTurns()) {
             final long nowNs = clock.nanoTime();
-            if (Deadlines.passed(nowNs, stopDeadlineNs) || (isClosing && Deadlines.passed(nowNs, closeDeadlineNs))) {
+            final boolean hasWaited =
+                    mayCommit ? !isClosing && !scheduler.isWorking(nowNs) : Deadlines.passed(nowNs, stopDeadlineNs);
+            if (hasWaited || (isClosing && Deadlines.passed(nowNs, closeDeadlineNs))) {
                 break;
             }
             Thread.interrupted();

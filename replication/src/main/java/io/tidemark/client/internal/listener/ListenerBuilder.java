@@ -11,7 +11,6 @@ import io.tidemark.client.internal.support.TopicNames;
 import io.tidemark.text.LogText;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -194,8 +193,8 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
                 delaysMs.isEmpty() || !isTransactional || consumer.isolationLevel() == IsolationLevel.READ_COMMITTED,
                 "isolationLevel=READ_UNCOMMITTED, allowed with transactions and retryAfter: READ_COMMITTED");
         // The group must wait for a rebalance as long as this member waits for its handlers.
-        final Duration pollInterval =
-                Collections.max(List.of(consumer.maxPollInterval(), stopTimeout.plus(REBALANCE_MARGIN)));
+        final long attemptMaxNs = Deadlines.durationNs(consumer.maxPollInterval());
+        final Duration pollInterval = REBALANCE_MARGIN.plusNanos(Math.max(attemptMaxNs, stopTimeout.toNanos()));
         final ListenerSettings settings = new ListenerSettings(
                 topic.name(),
                 group,
@@ -206,7 +205,7 @@ final class ListenerBuilder<T> implements Listener.Builder<T> {
                 isTransactional,
                 executor,
                 stopTimeout.toNanos(),
-                Deadlines.durationNs(consumer.maxPollInterval()),
+                attemptMaxNs,
                 sizeMax,
                 consumer.toBuilder().maxPollInterval(pollInterval).build(),
                 delaysMs,

@@ -253,7 +253,8 @@ final class ListenerReport {
 
     void onInterrupted(int handlers, long nowNs) {
         if (handlers > 0) {
-            final String details = ", handlers=" + handlers + "; raise stopTimeout if they need longer";
+            final String details = ", handlers=" + handlers
+                    + "; if they need longer, raise stopTimeout for a close, and maxPollInterval for a rebalance";
             warn("the listener interrupted handlers, whose records will be delivered again", details, null, nowNs);
         }
     }
