@@ -70,9 +70,11 @@ public final class DeferredFileCleanup {
     /** Cancels a renamed file's action and moves its leases to the new name. */
     public void renamed(Path file, Path renamed) {
         change(file, renamed, () -> {
-            final Entry entry = entries.remove(file);
+            final Entry entry = entries.get(file);
             if (entry != null) {
+                // This allocates, so the old entry stays until the leases have their new one.
                 entryWith(renamed, entry.mappings);
+                entries.remove(file);
             }
         });
     }

@@ -459,15 +459,16 @@ public final class Segment {
                 return;
             }
             dropped = mapping;
-            mapping = null;
             if (dropped != null) {
                 remember(dropped);
             }
             // Only a sealed segment has complete index files to load again. The memory is reused once all mappings in
-            // the list are released, so the list must already have the one that was just dropped.
+            // the list are released, so the list must already have the one that is dropped.
             if (sealed) {
                 indexes.drop(replaced);
             }
+            // This comes last because the steps above allocate: if the heap is full, the segment keeps its mapping.
+            mapping = null;
         }
         releaseOutgrown();
         if (dropped != null) {
@@ -488,27 +489,22 @@ public final class Segment {
 
     /**
      * Retires the segment, so that {@link #acquire()} returns null. Returns all mappings that may still be leased,
-     * including evicted ones; the file must not be truncated until they are released.
+     * including evicted ones; the file must not be truncated until they are released. If the heap is full, the call
+     * can be repeated.
      */
     public List<MappedFile> retire() throws IOException {
         final MappedFile dropped;
         final FileHandle open;
-        final List<MappedFile> leased;
         releaseOutgrown();
         synchronized (this) {
-            // The list is allocated before any field changes, so that the call can be repeated if the heap is full.
             dropped = mapping;
-            leased = new ArrayList<>(replaced);
             if (dropped != null) {
-                leased.add(dropped);
+                remember(dropped);
             }
             retired = true;
             pinned = false;
             mapping = null;
             open = file.take();
-            replaced.clear();
-            // Other segments get the memory of the indexes only after the last of these leases is released.
-            indexes.giveBack(leased);
         }
         endReads();
         directory.cache().remove(this);
@@ -518,10 +514,14 @@ public final class Segment {
         if (open != null) {
             open.close();
         }
-        // If the file is not mapped, endReads has already ended all access to it. The caller then need not wait for any
-        // lease before it trims or deletes the file.
-        leased.removeIf(lease -> source != null || lease.isUnmapped());
-        return leased;
+        synchronized (this) {
+            replaced.removeIf(MappedFile::isUnmapped);
+            // Other segments get the memory of the indexes only after the last of these leases is released.
+            indexes.giveBack(replaced);
+            // If the file is not mapped, endReads has already ended all access to it. The caller then need not wait for
+            // any lease before it trims or deletes the file.
+            return source != null ? List.of() : List.copyOf(replaced);
+        }
     }
 
     /**

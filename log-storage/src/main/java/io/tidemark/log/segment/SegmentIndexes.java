@@ -223,8 +223,10 @@ final class SegmentIndexes {
 
     /** Recycles the memory after the last lease. Requires the segment's monitor. */
     void giveBack(List<MappedFile> leases) {
-        final OffsetIndex byOffset = offsets;
-        final TimeIndex byTime = times;
+        giveBack(offsets, times, leases);
+    }
+
+    private void giveBack(@Nullable OffsetIndex byOffset, @Nullable TimeIndex byTime, List<MappedFile> leases) {
         if (byOffset != null) {
             directory.cache().memory().giveBack(byOffset.entries(), leases);
         }
@@ -235,8 +237,11 @@ final class SegmentIndexes {
 
     /** Recycles the memory and reloads the indexes on next use. Requires the segment's monitor. */
     void drop(List<MappedFile> leases) {
-        giveBack(leases);
+        final OffsetIndex byOffset = offsets;
+        final TimeIndex byTime = times;
+        // Cleared first, so that a full heap leaves no index in use whose pages another segment gets.
         offsets = null;
         times = null;
+        giveBack(byOffset, byTime, leases);
     }
 }
