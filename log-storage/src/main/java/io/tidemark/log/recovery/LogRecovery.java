@@ -41,15 +41,15 @@ import org.jspecify.annotations.Nullable;
  *     {@link TailScan} validates the batches from the segment with the recovery point on.
  * <li>{@link #requireFlushedRecords} and {@link #keepCutBytes} protect a log that has no other copy. A replica skips
  *     them, because it can fetch from its leader what it has lost.
- * <li>{@link #open} trims the segment in which the log ends, deletes the later ones, fsyncs the directory, and restores
- *     the leader epochs.
+ * <li>{@link #open} deletes the segments behind the end, trims the one in which the log ends, fsyncs the directory, and
+ *     restores the leader epochs.
  * </ol>
  *
  * <p><b>Example.</b> A log has the segments 0, 100 and 200, and is flushed up to its recovery point of 120 when the
  * power fails. The disk has written segment 200, but not the page with the batch at offset 150. Step 2 trusts segment
  * 0, scans segment 100, and stops at 150. That is a torn tail, because a power failure can lose any unflushed page.
- * Step 3 saves the bytes from there on. Step 4 trims segment 100, and deletes segment 200 although its batches are
- * intact, because the log would otherwise have a hole. The log opens with the end 150 and the flushed offset 120.
+ * Step 3 saves the bytes from there on. Step 4 deletes segment 200 although its batches are intact, because the log
+ * would otherwise have a hole. It then trims segment 100. The log opens with the end 150 and the flushed offset 120.
  *
  * <p>If the invalid batch were at 110, step 2 would throw, because that batch was flushed. It would also throw for a
  * corrupt batch at 150 if only the process had been killed: the page cache survives a kill, so only the last write can
@@ -352,6 +352,9 @@ public final class LogRecovery {
         final long lost = lostOffsets();
         files.deleteLeftOvers();
         final int count = found.size();
+        // The torn tail is the reason to delete the later segments, so it goes last. If segment 100 were trimmed to 150
+        // first, the recovery after another kill would find only valid batches, and keep segment 200 behind a gap.
+        drop(lastScanned + 1);
         long cutBytes = 0;
         for (int i = firstScanned; i <= lastScanned; i++) {
             final FoundSegment segment = found.get(i);
@@ -361,7 +364,6 @@ public final class LogRecovery {
                 segment.cut(cleanup, segment.size, i < lastScanned ? found.get(i + 1).baseOffset : endOffset);
             }
         }
-        drop(lastScanned + 1);
         dropEmptyEnd();
         final int dropped = count - found.size();
         // These segments of a live copy are wholly below the log start. The original deleted them during the copy, so
