@@ -6,13 +6,19 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.log.backup.Backups;
+import io.tidemark.log.checkpoint.LowerBounds;
+import io.tidemark.log.checkpoint.LowerBounds.Bound;
 import io.tidemark.log.checkpoint.SealedOffsets;
+import io.tidemark.log.io.FileHandle;
+import io.tidemark.log.io.FileSystem.OpenMode;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.io.fake.FaultyFileSystem;
 import io.tidemark.log.io.fake.FaultyFileSystem.Call;
 import io.tidemark.log.io.fake.MemoryFileSystem;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.readonly.DirectoryReader;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,6 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A step that is done for each log of a store must not rewrite the store's checkpoints each time. */
 class StoreGrowthTest {
@@ -38,7 +45,6 @@ class StoreGrowthTest {
     private Path directory = Path.of("/data");
 
     enum Step {
-        DELETE_RECORDS,
         CLOSE,
         DELETE_LOG
     }
@@ -85,7 +91,6 @@ class StoreGrowthTest {
             before = fileSystem.writtenBytes();
             for (int i = 0; i < count; i++) {
                 switch (step) {
-                    case DELETE_RECORDS -> logs.get(i).deleteRecordsBefore(1);
                     case CLOSE -> logs.get(i).close();
                     case DELETE_LOG -> store.delete(name(i), TOPIC);
                 }
@@ -146,18 +151,41 @@ class StoreGrowthTest {
         }
     }
 
-    @Test
-    void shouldKeepADeletionThatOnlyTheBoundsFileHas() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldKeepADeletionAfterAKillWithoutTheBoundsFile(boolean isMissing) throws IOException {
         final LogStore killed = open();
         fill(killed, LOGS).forEach(log -> log.deleteRecordsBefore(1));
-        // Another open must not make the checkpoint count again.
-        killed.closeLog(LAST);
-        killed.openLog(LAST, TOPIC, CONFIG).close();
+        killed.abandon();
+        final Path bounds = LogFile.BOUNDS.in(directory.resolve(LAST.toString()));
+        if (isMissing) {
+            fileSystem.delete(bounds);
+        } else {
+            try (FileHandle file = fileSystem.open(bounds, OpenMode.WRITE)) {
+                file.write(ByteBuffer.allocate(8), 20);
+            }
+        }
+
+        assertEquals(1, new DirectoryReader(fileSystem, directory, LAST).startOffset());
+        try (LogStore store = open()) {
+            assertEquals(1, store.openLog(LAST, TOPIC, CONFIG).logStartOffset());
+        }
+    }
+
+    @Test
+    void shouldKeepADeletionThatAnEarlierReleaseHasStoredOnlyInTheBoundsFile() throws IOException {
+        final LogStore killed = open();
+        fill(killed, LOGS).subList(0, LOGS - 1).forEach(log -> log.deleteRecordsBefore(1));
+        killed.abandon();
+        final LowerBounds bounds = LowerBounds.read(fileSystem, directory.resolve(LAST.toString()));
+        final long inverted = bounds.get(Bound.HOME) ^ 1;
+        bounds.lower(Bound.HOME, 0);
+        bounds.raiseDurably(Bound.HOME, inverted);
+        bounds.raiseDurably(Bound.LOG_START, 1);
         assertEquals(0, checkpointedStart());
         assertEquals(1, new DirectoryReader(fileSystem, directory, LAST).startOffset());
         final Path image = Path.of("/image");
         PowerFailures.writeDurableImage(fileSystem, directory, image);
-        killed.abandon();
 
         try (LogStore store = open()) {
             store.openLog(name(0), TOPIC, CONFIG).close();
@@ -172,30 +200,7 @@ class StoreGrowthTest {
     }
 
     @Test
-    void shouldCheckpointSuchADeletionInMaintenanceAndAtTheClose() throws IOException {
-        try (LogStore store = open()) {
-            final List<Log> logs = fill(store, LOGS);
-            logs.forEach(log -> log.deleteRecordsBefore(1));
-            store.maintain();
-            assertEquals(1, checkpointedStart());
-            logs.get(LOGS - 1).deleteRecordsBefore(2);
-        }
-        assertEquals(2, checkpointedStart());
-    }
-
-    @Test
-    void shouldCheckpointTheDeletionOfAReplicaAtOnce() throws IOException {
-        try (LogStore store = open()) {
-            fill(store, LOGS - 1).forEach(log -> log.deleteRecordsBefore(1));
-            final Log replica = store.openReplica(LAST, TOPIC, CONFIG, () -> 1);
-            replica.append(new byte[1]);
-            replica.deleteRecordsBefore(1);
-            assertEquals(1, checkpointedStart());
-        }
-    }
-
-    @Test
-    void shouldDeleteNothingUnlessTheBoundsFileOrTheCheckpointIsWritten() throws IOException {
+    void shouldDeleteNothingUnlessTheCheckpointIsWritten() throws IOException {
         final LogStore killed = open();
         final List<Log> logs = fill(killed, LOGS);
         logs.subList(0, LOGS - 1).forEach(log -> log.deleteRecordsBefore(1));

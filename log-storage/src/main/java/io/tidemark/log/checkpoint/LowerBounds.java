@@ -58,7 +58,7 @@ public final class LowerBounds {
         HASHED_BELOW("hashedBelow"),
         SEGMENTS_HASH("segmentsHash"),
         PREVIOUS_HASH("previousHash"),
-        /** A hash of the data directory's id and the log's name. See also {@link #raiseStartAlone}. */
+        /** A hash of the data directory's id and the log's name. See also {@link #ownsStart}. */
         HOME("home"),
         /** The run of that data directory that last opened the log. */
         RUN("run"),
@@ -82,7 +82,6 @@ public final class LowerBounds {
     /** Set without the monitor, so that a roll never waits for an fsync. */
     private volatile long lastSegment;
 
-    private long claimedHome;
     private boolean wasFound;
     private boolean isTied;
     /** Whether the file is known to exist with its full size, also after a power failure. */
@@ -198,7 +197,6 @@ public final class LowerBounds {
 
     /** Ties the bounds file to the present files and to a run. The next write stores that. */
     public synchronized void claim(long home, long run) {
-        claimedHome = home;
         put(Bound.HOME, ownsStart(home) ? home ^ 1 : home);
         put(Bound.RUN, run);
         put(Bound.CLOSED_BYTES, 0);
@@ -249,34 +247,9 @@ public final class LowerBounds {
     }
 
     /**
-     * Like {@link #raiseStart}, without the data directory's checkpoint. It inverts the lowest bit of the home, so that
-     * release 0.5 takes the log for a moved one and reads its start from here.
-     *
-     * @return false if the start was not stored
+     * Whether the checkpoint at this home may be behind the log start in this file. In a large store, releases up to
+     * 0.9 stored a deletion only here, and inverted the lowest bit of the home.
      */
-    public synchronized boolean raiseStartAlone(LogView view, long startOffset) {
-        if (path == null || !isClaimed) {
-            return false;
-        }
-        final long[] before = values.clone();
-        boolean isStored = false;
-        try {
-            put(Bound.HOME, claimedHome ^ 1);
-            put(Bound.LOG_START, startOffset);
-            hash(view, startOffset);
-            write(path, true);
-            isStored = true;
-        } catch (final IOException e) {
-            isTrimmed = false;
-        } finally {
-            if (!isStored) {
-                System.arraycopy(before, 0, values, 0, values.length);
-            }
-        }
-        return isStored;
-    }
-
-    /** Whether the log has used {@link #raiseStartAlone} at this home, whose checkpoint may therefore be behind. */
     private boolean ownsStart(long home) {
         return get(Bound.HOME) == (home ^ 1);
     }

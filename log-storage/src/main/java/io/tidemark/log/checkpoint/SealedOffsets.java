@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * monitor.
  */
 public final class SealedOffsets {
-    /** A checkpoint with this many entries is not rewritten for each log's change, where that can be avoided. */
+    /** A checkpoint with this many entries is not rewritten for each log that is removed. */
     public static final int MANY_LOGS = 16;
 
     private final FileSystem fileSystem;

@@ -410,10 +410,7 @@ public final class LogRetention {
      */
     private void checkpointStart(long offset) throws IOException {
         try {
-            context.callbacks()
-                    .raiseLogStart(
-                            segments.startChange(offset, segments.truncations()),
-                            () -> flushPoint.bounds().raiseStartAlone(segments.view(), offset));
+            context.callbacks().raiseLogStart(segments.startChange(offset, segments.truncations()));
         } catch (final NoSpaceException e) {
             final LogView view = segments.view();
             final int dropped = view.floor(offset);

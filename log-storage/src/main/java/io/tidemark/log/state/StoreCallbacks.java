@@ -4,7 +4,6 @@ import io.tidemark.log.LogFeature;
 import io.tidemark.log.TopicPartition;
 import java.io.IOException;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 
 /** The calls from a log to its store. Thread-safe. */
 public interface StoreCallbacks {
@@ -13,12 +12,8 @@ public interface StoreCallbacks {
 
     void lowerLogStart(TopicPartition partition, long endOffset, long startOffset) throws IOException;
 
-    /**
-     * Raises the durable start of a log before anything below it is deleted. The caller holds the flush lock.
-     *
-     * @param inBounds stores the start in the log's bounds file instead of the checkpoint, and returns whether it could
-     */
-    void raiseLogStart(LogStartChange change, BooleanSupplier inBounds) throws IOException;
+    /** Raises the durable start of a log before anything below it is deleted. The caller holds the flush lock. */
+    void raiseLogStart(LogStartChange change) throws IOException;
 
     /** Returns the features of the data directory. Never blocks. */
     Set<LogFeature> features();

@@ -284,7 +284,7 @@ public final class OffsetCheckpoints {
         }
     }
 
-    /** Whether logs that have a bounds file store a deletion there, and leave the checkpoint for later. */
+    /** Whether a release up to 0.9 may have stored deletions only in the bounds files. */
     synchronized boolean hasManyLogStarts() {
         return logStarts.size() >= SealedOffsets.MANY_LOGS;
     }

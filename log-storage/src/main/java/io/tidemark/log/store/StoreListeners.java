@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -80,13 +79,8 @@ public final class StoreListeners implements StoreCallbacks, OpenLog.Listener {
     }
 
     @Override
-    public void raiseLogStart(LogStartChange change, BooleanSupplier inBounds) throws IOException {
-        final OffsetCheckpoints offsets = storeMetadata.offsets();
-        if (offsets.hasManyLogStarts() && inBounds.getAsBoolean()) {
-            offsets.raiseLogStartLater(change.partition(), change.startOffset());
-        } else {
-            offsets.raiseLogStarts(List.of(change));
-        }
+    public void raiseLogStart(LogStartChange change) throws IOException {
+        storeMetadata.offsets().raiseLogStarts(List.of(change));
     }
 
     @Override
