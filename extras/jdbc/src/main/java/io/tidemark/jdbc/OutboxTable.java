@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>for this cluster</td><td>unless an earlier row holds it</td><td>no</td></tr>
  * <tr><td>for this cluster, and held</td><td>no</td><td>yes</td></tr>
  * <tr><td>for another cluster</td><td>no</td><td>no</td></tr>
- * <tr><td>with a token whose cluster is unknown</td>
- *     <td>only the token's first row in the topic, which the relay does not publish</td><td>yes</td></tr>
+ * <tr><td>with a token whose cluster is unknown</td><td>no, but the token is reported</td><td>yes</td></tr>
  * <tr><td>with such a token, which the relay has stopped waiting for</td><td>no</td><td>no</td></tr>
  * </table>
  *
@@ -115,17 +114,21 @@ final class OutboxTable {
      * inserted row 1 usually turns out to belong to this cluster, so row 3 must wait, or it would be published first.
      * Rows without a key have no order to keep. They need their own condition, because the window puts all null keys
      * into one partition.
-     *
-     * <p>Of each token, only the first row stays, from which the relay learns of the token and starts to time its wait.
-     * If all stayed, 2,000 of them would fill the batch with rows that cannot be published, and delay every other key.
      */
     private static final String CANDIDATES_PAST_TOKENS = """
             SELECT * FROM (
-                SELECT *, row_number() OVER (PARTITION BY cluster ORDER BY id) AS number,
-                    bool_or(left(cluster, 1) = '/') OVER (PARTITION BY key ORDER BY id) AS is_behind
+                SELECT *, bool_or(left(cluster, 1) = '/') OVER (PARTITION BY key ORDER BY id) AS is_behind
                 FROM (%s) r) r
-            WHERE CASE WHEN left(cluster, 1) = '/' THEN number = 1 ELSE key IS NULL OR NOT is_behind END
+            WHERE left(cluster, 1) <> '/' AND (key IS NULL OR NOT is_behind)
             """.formatted(CANDIDATES);
+
+    /**
+     * Selects every token that can hold a row of a batch, so that the relay times its wait for each. After those of
+     * {@code own}, its parameters are the topics and the two of the candidates.
+     */
+    private static final String TOKENS = """
+            WITH %s SELECT DISTINCT cluster FROM unnest(?::text[]) wanted, LATERAL (%s) r
+            WHERE left(cluster, 1) = '/'""".formatted(ScanFloor.OWN, CANDIDATES);
 
     /**
      * Selects a batch from the candidates of each topic. After those of {@code own}, its parameters are the held ids,
@@ -286,24 +289,27 @@ final class OutboxTable {
     }
 
     /**
-     * Returns the next batch, by ascending id. It can include rows with a token, which the caller must not publish.
+     * Returns the next batch, by ascending id.
      *
      * @param heldIds the rows to leave out, together with the later rows of their keys
-     * @param skippedTokens the tokens that the relay has stopped waiting for, whose rows hold nothing
+     * @param unconnected learns of the tokens whose rows hold others, and says which hold nothing any more
      * @param rowsMax is divided equally among the topics, so that one topic's backlog does not take all rows of the
      *     batch. Each topic gets at least one row, or more than 2,000 topics would get none
      */
-    List<Row> read(List<String> topics, List<Long> heldIds, List<String> skippedTokens, int rowsMax)
+    List<Row> read(List<String> topics, List<Long> heldIds, UnconnectedWriters unconnected, int rowsMax)
             throws SQLException {
         if (topics.isEmpty()) {
             return List.of();
         }
+        long nowNs = System.nanoTime();
+        String[] wanted = topics.toArray(String[]::new);
+        String[] skippedTokens = unconnected.overdue(nowNs).toArray(String[]::new);
         Object[] values = {
             floor.id(),
             writer.clusterId(),
             array(heldIds),
-            topics.toArray(String[]::new),
-            skippedTokens.toArray(String[]::new),
+            wanted,
+            skippedTokens,
             SCAN_ROWS_MAX,
             Math.max(1, rowsMax / topics.size()),
             BATCH_BYTES
@@ -311,7 +317,12 @@ final class OutboxTable {
         List<Row> rows = sql.query(READ, Row::read, values);
         // The cheaper query does not let a token hold its key, so its result is valid only if it has no token.
         // Otherwise a later row of that key would be published first.
-        return rows.stream().anyMatch(Row::hasToken) ? sql.query(READ_PAST_TOKENS, Row::read, values) : rows;
+        if (rows.stream().noneMatch(Row::hasToken)) {
+            return rows;
+        }
+        sql.query(TOKENS, row -> row.getString(1), floor.id(), writer.clusterId(), wanted, skippedTokens, SCAN_ROWS_MAX)
+                .forEach(token -> unconnected.onSeen(token, nowNs));
+        return sql.query(READ_PAST_TOKENS, Row::read, values);
     }
 
     /**

@@ -71,10 +71,7 @@ final class RelayTerm implements AutoCloseable {
     }
 
     private List<Row> read(List<String> topics, Holds.@Nullable Hold retried, int rowsMax) throws SQLException {
-        long nowNs = System.nanoTime();
-        List<Row> rows = setup.table().read(topics, holds.idsExcept(retried), unconnected.overdue(nowNs), rowsMax);
-        rows.stream().filter(Row::hasToken).forEach(row -> unconnected.onSeen(row.cluster(), nowNs));
-        return rows.stream().filter(row -> !row.hasToken()).toList();
+        return setup.table().read(topics, holds.idsExcept(retried), unconnected, rowsMax);
     }
 
     /** Commits the last wake records, so that an idle group shows no lag. */

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.tidemark.client.Client;
+import io.tidemark.client.Topic;
+import io.tidemark.client.ValueCodec;
 import io.tidemark.fixture.LocalBrokers;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -201,6 +203,40 @@ class OutboxClustersTest extends DatabaseCase {
                 + " FROM tidemark_outbox, generate_series(1, 2100) n");
         send(first, pool, topic.record("2100", "held"), topic.record("other", "free"));
         await(List.of("free"), () -> values(name));
+    }
+
+    @Test
+    void shouldNotDelayOthersBehindALargeRowOfAnUnconnectedWriter() throws SQLException {
+        first.close();
+        first = relay(Outbox.builder(pool, name).takeover(Duration.ofMinutes(5)), client);
+        Topic<String> second = Topic.of(name + "b", ValueCodec.utf8());
+        client.admin().createTopic(second.name(), 1, 1);
+        send(unconnected(), pool, topic.record("k", "x".repeat(1 << 20)));
+        send(first, pool, topic.record("k", "held"), topic.record("other", "free"), second.record("k", "free"));
+        await(List.of("free"), () -> values(second.name()));
+        assertEquals(List.of("free"), values(name));
+    }
+
+    @Test
+    void shouldStopWaitingForAWriterWhoseFirstRowIsBehindAHeldOne() throws SQLException {
+        first.close();
+        first = relay(Outbox.builder(pool, name).takeover(LEASE), client);
+        send(first, pool, topic.record("held", "x".repeat(2 << 20)));
+        await(1, () -> first.status().held().size());
+        send(unconnected(), pool, topic.record("held", "a"), topic.record("k", "b"));
+        send(first, pool, topic.record("k", "c"));
+        await(List.of("c"), () -> values(name));
+    }
+
+    // The writer's row must not take the place of the one row that a retry reads.
+    @Test
+    void shouldRetryAFailedRowBehindTheRowOfAnUnconnectedWriter() throws SQLException {
+        first.close();
+        first = relay(Outbox.builder(pool, name).takeover(Duration.ofMinutes(5)), client);
+        send(unconnected(), pool, topic.record("k", "a"));
+        send(first, pool, topic.record("held", "x".repeat(2 << 20)), topic.record("other", "free"));
+        await(List.of("free"), () -> values(name));
+        await(1, () -> first.status().held().size());
     }
 
     @Test
