@@ -41,6 +41,7 @@ module tidemark.replication {
     exports io.tidemark.client.internal.producer to io.tidemark.spring;
 
     // For the backup.
+    exports io.tidemark.client.internal.admin to io.tidemark.backup;
     exports io.tidemark.client.internal.agent to io.tidemark.backup;
     exports io.tidemark.client.internal.consumer to io.tidemark.backup;
     exports io.tidemark.client.internal.listener to io.tidemark.backup;

@@ -87,6 +87,9 @@ final class ControlRequests {
         /** Reads or changes the replication throttle, which needs no controller. */
         void throttle(AdminCommand command, Consumer<AdminReply> reply);
 
+        /** Says from this broker's metadata whether a topic was deleted, or has declared a loss. */
+        AdminReply losses(AdminCommand command);
+
         /** The highest controller epoch seen. */
         long controllerEpoch();
 
@@ -183,9 +186,11 @@ final class ControlRequests {
         AdminCommand command = AdminCommand.decode(request).withPrincipal(null);
         if (command.operation() == AdminOperation.REPLICATION_THROTTLE.code()) {
             host.throttle(command, result -> reply(connectionId, correlationId, result));
-            return;
+        } else if (command.operation() == AdminOperation.DESCRIBE_LOSSES.code()) {
+            reply(connectionId, correlationId, host.losses(command));
+        } else {
+            submit(connectionId, correlationId, command);
         }
-        submit(connectionId, correlationId, command);
     }
 
     private void submit(long connectionId, long correlationId, AdminCommand command) {

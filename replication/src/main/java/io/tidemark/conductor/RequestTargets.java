@@ -85,6 +85,11 @@ final class RequestTargets implements ControlRequests.Host {
         clusterThrottle.handle(command, reply);
     }
 
+    @Override
+    public AdminReply losses(AdminCommand command) {
+        return LossReplies.of(command, view);
+    }
+
     /** Draws 61 random bits. A counter would repeat ids after a restore, and new batches would look duplicate. */
     @Override
     public long nextProducerId() {

@@ -15,7 +15,8 @@ public enum AdminOperation {
     ELECT_PREFERRED(12),
     ELECT_UNCLEAN(13),
     REPLICATION_THROTTLE(20),
-    DRAIN_BROKER(21);
+    DRAIN_BROKER(21),
+    DESCRIBE_LOSSES(22);
 
     private static final AdminOperation[] OPERATIONS = values();
 

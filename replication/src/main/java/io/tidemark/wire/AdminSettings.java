@@ -23,6 +23,9 @@ public final class AdminSettings {
     /** SPREAD or SEQUENTIAL. */
     public static final String PLACEMENT = "placement";
 
+    /** The message of a reply to {@link AdminOperation#DESCRIBE_LOSSES} for a topic that was deleted. */
+    public static final String DELETED = "deleted";
+
     /** The expected topic id. */
     public static final String TOPIC_ID = "topic.id";
     /** The new replication throttle in bytes per second, or empty to clear it. */

@@ -495,6 +495,11 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Override
+    public AdminReply losses(AdminCommand command) {
+        throw new AssertionError("unexpected: " + command);
+    }
+
+    @Override
     public void registrationGone(String reason) {
         lostRegistrations.add(reason);
     }

@@ -1,5 +1,7 @@
 package io.tidemark.backup;
 
+import io.tidemark.backup.internal.store.History;
+import java.util.Optional;
 import io.tidemark.backup.internal.restore.Survey;
 import io.tidemark.backup.internal.restore.Verifier;
 import io.tidemark.backup.internal.store.BackupStore;
@@ -51,7 +53,7 @@ public final class Backup implements AutoCloseable {
     /**
      * Begins to configure a backup.
      *
-     * @param location a directory, or a URI such as {@code s3://bucket/prefix}, which needs {@code tidemark-remote-s3}
+     * @param location a directory that exists, or a URI such as {@code s3://bucket/prefix}, which needs {@code tidemark-remote-s3}
      * @throws IllegalArgumentException if the location is malformed or holds credentials
      */
     public static Builder builder(String location) {
@@ -85,6 +87,29 @@ public final class Backup implements AutoCloseable {
                     .map(cluster -> Verifier.verify(store, cluster, progress))
                     .toList();
         }
+    }
+
+    /**
+     * Chooses a cluster as it is now, and gives up the records that only the location has. That ends its {@link
+     * #refusal}, and a restore then prefers its backup to those of the other clusters. Deletes nothing, and gives up no
+     * later point. The cluster may be running or stopped.
+     *
+     * @param clusterId the whole id, which the refusal names
+     * @throws BackupException if the store cannot be read or written, or has no backup
+     */
+    public static void choose(String location, String clusterId) {
+        try (BackupStore store = BackupStore.open(location)) {
+            new History(store, store.requireClusters()).choose(clusterId);
+        }
+    }
+
+    /**
+     * Returns a message with the remedy while the backup makes no points, because the cluster lacks records that the
+     * location has, as on an old volume or a snapshot of its disk. The backup compares the two again once an interval.
+     * Never blocks.
+     */
+    public Optional<String> refusal() {
+        return thread.refusal();
     }
 
     /**
@@ -154,6 +179,7 @@ public final class Backup implements AutoCloseable {
         private Path workDirectory = Path.of(System.getProperty("java.io.tmpdir"));
         private boolean copiesAgain;
         private boolean takesOver;
+        private boolean isExclusive;
         private RemoteLog.Progress progress = (doneBytes, totalBytes) -> {};
         private Consumer<BackupDescription> onPoint = description -> {};
 
@@ -221,6 +247,15 @@ public final class Backup implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Says that the location belongs to one service, as one from which it restores itself does. The records of an
+         * unrelated cluster then cause a {@link Backup#refusal} too.
+         */
+        public Builder exclusive() {
+            isExclusive = true;
+            return this;
+        }
+
         /** Sets what receives the progress of copying, on the writer's thread. The total is an estimate. */
         public Builder onProgress(RemoteLog.Progress listener) {
             progress = Objects.requireNonNull(listener, "listener");
@@ -257,14 +292,14 @@ public final class Backup implements AutoCloseable {
          *
          * @return the backup with its new restore point. It lacks something that was committed before the call if its
          *     {@link BackupDescription#completeUpTo} is null or earlier than the call
-         * @throws BackupException if the store or the work directory fails, or another writer takes over
+         * @throws BackupException if the store or the work directory fails, another writer takes over, or the cluster lacks records that the location has
          * @throws io.tidemark.client.TidemarkException if the cluster cannot be reached
          */
         public BackupDescription runOnce(Client client) throws InterruptedException {
             return Writer.runOnce(Objects.requireNonNull(client, "client"), settings());
         }
 
-        private WriterSettings settings() {
+        WriterSettings settings() {
             return new WriterSettings(
                     location,
                     interval,
@@ -272,6 +307,7 @@ public final class Backup implements AutoCloseable {
                     List.copyOf(excluded),
                     workDirectory,
                     copiesAgain,
+                    isExclusive,
                     progress,
                     onPoint,
                     WriterClock.SYSTEM);

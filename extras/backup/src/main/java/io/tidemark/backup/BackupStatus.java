@@ -31,7 +31,8 @@ public record BackupStatus(
      * that have a successor.
      *
      * @return at least one. The first is the current backup: the latest of those that have no successor. One of
-     *     which nothing can be read counts as the latest
+     *     which nothing can be read counts as the latest. Its problems include why a restore of all topics into an
+     *     empty cluster would fail or ask
      * @throws BackupException if the store cannot be read, or has no restore point that can be read
      */
     public static List<BackupStatus> read(String location) {

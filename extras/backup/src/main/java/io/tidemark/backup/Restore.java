@@ -1,5 +1,6 @@
 package io.tidemark.backup;
 
+import io.tidemark.backup.internal.write.StartCheck;
 import io.tidemark.backup.internal.restore.RestorePlan;
 import io.tidemark.backup.internal.restore.RestoreRequest;
 import io.tidemark.backup.internal.restore.RestoreRun;
@@ -124,7 +125,25 @@ public final class Restore {
      *     two minutes, or the thread is interrupted
      */
     public Result run() {
-        return topics().isEmpty() ? new Result(0, List.of()) : new RestoreRun(client, plan, progress).run();
+        if (topics().isEmpty()) {
+            return new Result(0, List.of());
+        }
+        final Result result = new RestoreRun(client, plan, progress).run();
+        // The directory with the unfinished restore may be an old one.
+        if (topics().stream().anyMatch(Topic::isResumed)) {
+            compareIfAtStart();
+        }
+        return result;
+    }
+
+    private void compareIfAtStart() {
+        final RestoreRequest request = plan.request();
+        if (request.isOnlyIfEmpty()) {
+            final Backup.Builder backup = Backup.builder(request.location());
+            // A service that takes only a part of the location may share it with others.
+            final boolean takesAll = request.targets().isEmpty() && request.cluster().isEmpty();
+            StartCheck.run(client, (takesAll ? backup.exclusive() : backup).settings());
+        }
     }
 
     /** Describes a restore. Not thread-safe. */
@@ -201,10 +220,12 @@ public final class Restore {
          * cluster. Empty means that no topic has ever had a record, or that this restore is unfinished.
          *
          * <ul>
-         *   <li>If a topic has had a record, the plan has no topics, and the store is not contacted.
+         *   <li>If a topic has had a record, the plan has no topics. It fails if the location has records that the
+         *       cluster lacks, until {@link Backup#choose} gives those up. If the store fails, or is silent for 5
+         *       seconds, the plan only warns, and the cluster's {@link Backup} makes that comparison later.
          *   <li>If the location has no backup, or one without records, the plan has no topics, and a warning is logged.
          *       A cluster that has deleted all its topics is not restored either.
-         *   <li>If the store cannot be read, or the backup is damaged or ambiguous, the plan fails.
+         *   <li>If the cluster is empty and the store cannot be read, or the backup is damaged or ambiguous, the plan fails.
          *   <li>If the former cluster's writer was not closed, the plan waits until that has been silent for one and a
          *       half intervals and 10 seconds. It fails if the writer still runs after two intervals and a minute. If
          *       the silence is still too short after 5 minutes, it fails with the time from which it succeeds.
@@ -247,7 +268,11 @@ public final class Restore {
         public Restore plan(Client client) {
             final RestoreRequest request = new RestoreRequest(
                     location, Map.copyOf(targets), until, cluster, skipsGroups, acceptsLoss, isOnlyIfEmpty, isListOnly);
-            return new Restore(client, RestorePlan.of(Objects.requireNonNull(client, "client"), request), progress);
+            final Restore restore = new Restore(client, RestorePlan.of(Objects.requireNonNull(client, "client"), request), progress);
+            if (restore.topics().isEmpty()) {
+                restore.compareIfAtStart();
+            }
+            return restore;
         }
     }
 }

@@ -14,7 +14,7 @@ import org.springframework.beans.factory.config.DestructionAwareBeanPostProcesso
 import org.springframework.core.PriorityOrdered;
 
 /**
- * Runs the backup of {@code tidemark.backup.location}, which affects neither health nor readiness. Thread-safe.
+ * Runs the backup of {@code tidemark.backup.location}. Thread-safe.
  *
  * <p>It reads from the embedded broker through a client of its own, or else through the {@link Client} bean. It closes
  * just before that bean is destroyed, which follows all beans that use it. As an ordinary bean it would close before
@@ -73,6 +73,13 @@ final class ApplicationBackup
                     + " configure a broker, or set tidemark.client.bootstrap-servers");
         }
         return new Running(builder.start(client), nameOf(Client.class), null);
+    }
+
+    /** Returns the starter's backup while it runs. */
+    @Nullable
+    Backup running() {
+        Running current = running;
+        return current == null ? null : current.backup;
     }
 
     private String nameOf(Class<?> type) {

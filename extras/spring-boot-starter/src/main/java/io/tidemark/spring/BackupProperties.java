@@ -26,7 +26,7 @@ final class BackupProperties {
                 properties,
                 PropertyNames.BACKUP_EXCLUDE,
                 text -> SEPARATOR.splitAsStream(text).map(String::strip).forEach(builder::exclude));
-        return builder;
+        return properties.restoreLocation().isPresent() ? builder.exclusive() : builder;
     }
 
     /** A bare number would mean milliseconds. */

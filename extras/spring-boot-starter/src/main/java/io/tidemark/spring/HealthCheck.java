@@ -61,6 +61,16 @@ final class HealthCheck {
                 clients.stream().flatMap(client -> client.listeners().stream()).toList());
     }
 
+    /** An outage of the backup's store does not count, because the service still has all its records then. */
+    static Supplier<Result> withBackup(Supplier<Result> check, ObjectProvider<BackupHealth> backups) {
+        return () -> {
+            Result base = check.get();
+            Map<String, Object> details = new LinkedHashMap<>(base.details());
+            backups.stream().flatMap(each -> each.refusal().stream()).forEach(text -> details.put("backup", text));
+            return details.containsKey("backup") ? new Result(worse(base.status(), "OUT_OF_SERVICE"), details) : base;
+        };
+    }
+
     private static String worse(String first, String second) {
         return WORST_FIRST.indexOf(second) < WORST_FIRST.indexOf(first) ? second : first;
     }

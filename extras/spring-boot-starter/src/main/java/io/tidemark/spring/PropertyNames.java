@@ -121,14 +121,15 @@ final class PropertyNames {
             Target.STARTER,
             SPRING_BOOT
                     .define("tidemark.backup.location", "")
-                    .describedAs("Backs the cluster up to this directory, or to a URI such as `s3://bucket/shop`."
-                            + " An empty value turns the backup off"));
+                    .describedAs("Backs the cluster up to this existing directory, or to a URI such as"
+                            + " `s3://bucket/shop`. An empty value turns the backup off"));
     static final ConfigKey BACKUP_RESTORE = add(
             Target.STARTER,
             SPRING_BOOT
                     .define("tidemark.backup.restore-if-empty", false)
                     .describedAs("True restores the backup at the start if the broker has never had a record, as after"
-                            + " the loss of its volume. Needs `local:`"));
+                            + " the loss of its volume. The start fails if a used volume lacks records of the backup."
+                            + " Needs `local:`"));
     static final ConfigKey BACKUP_INTERVAL = add(
             Target.STARTER,
             SPRING_BOOT

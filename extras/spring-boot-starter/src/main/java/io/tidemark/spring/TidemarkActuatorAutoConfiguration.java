@@ -44,7 +44,7 @@ import org.springframework.core.env.Environment;
  * <p><b>Health.</b> A state machine is {@code UP} when it is {@code READY}, {@code DOWN} when it is {@code DIVERGED},
  * {@code STOPPED} or {@code CLOSED}, and otherwise {@code OUT_OF_SERVICE}. With an embedded ZooKeeper, the detail
  * {@code ensembleMembers} has the state of each member. A bean named {@code tidemarkHealthIndicator} replaces the
- * indicator.
+ * indicator. It is {@code OUT_OF_SERVICE} while the cluster lacks records that its backup has.
  *
  * <p><b>Meters.</b> They have the tag {@code broker=ID}, {@code client=default} or {@code machine=NAME}. To replace
  * them, define beans named {@code tidemarkBrokerMetrics}, {@code tidemarkClientMetrics} or
@@ -87,8 +87,9 @@ public final class TidemarkActuatorAutoConfiguration {
                 ObjectProvider<Broker> brokers,
                 ObjectProvider<Client> clients,
                 ObjectProvider<Replicated<?, ?>> machines,
-                ObjectProvider<ManagedOutbox> outboxes) {
-            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients, machines, outboxes);
+                ObjectProvider<ManagedOutbox> outboxes,
+ ObjectProvider<BackupHealth> backups) {
+            Supplier<HealthCheck.Result> check = HealthCheck.withBackup(HealthCheck.of(brokers, clients, machines, outboxes), backups);
             return () -> {
                 HealthCheck.Result result = check.get();
                 return org.springframework.boot.actuate.health.Health.status(result.status())
@@ -110,8 +111,9 @@ public final class TidemarkActuatorAutoConfiguration {
                 ObjectProvider<Broker> brokers,
                 ObjectProvider<Client> clients,
                 ObjectProvider<Replicated<?, ?>> machines,
-                ObjectProvider<ManagedOutbox> outboxes) {
-            Supplier<HealthCheck.Result> check = HealthCheck.of(brokers, clients, machines, outboxes);
+                ObjectProvider<ManagedOutbox> outboxes,
+ ObjectProvider<BackupHealth> backups) {
+            Supplier<HealthCheck.Result> check = HealthCheck.withBackup(HealthCheck.of(brokers, clients, machines, outboxes), backups);
             return () -> {
                 HealthCheck.Result result = check.get();
                 return Health.status(result.status())

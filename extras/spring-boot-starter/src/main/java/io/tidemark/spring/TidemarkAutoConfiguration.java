@@ -1,5 +1,6 @@
 package io.tidemark.spring;
 
+import java.util.stream.Stream;
 import io.tidemark.backup.Backup;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
@@ -243,6 +244,14 @@ public final class TidemarkAutoConfiguration {
         @Bean(RUNNER)
         static ApplicationBackup tidemarkBackupRunner(ConfigurableListableBeanFactory beans) {
             return new ApplicationBackup(beans);
+        }
+
+        /** A backup that no bean holds, as in an ahead-of-time build, counts too. */
+        @Bean(BeanNames.PREFIX + "tidemarkBackupHealth")
+        BackupHealth tidemarkBackupHealth(ApplicationBackup runner, ObjectProvider<Backup> backups) {
+            return () -> Stream.concat(Stream.ofNullable(runner.running()), backups.stream())
+                    .flatMap(backup -> backup.refusal().stream())
+                    .findFirst();
         }
 
         /** Lets the application flush the backup, which {@link ApplicationBackup} closes. */

@@ -21,7 +21,7 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .haveNameMatching("io\\.tidemark\\.(?!backup\\.|(client|log|metrics|text|wire"
-                        + "|client\\.internal\\.(agent|consumer|listener)"
+                        + "|client\\.internal\\.(admin|agent|consumer|listener)"
                         + "|log\\.(archive\\.upload|codec|format|io|io\\.(internal|retry)|memory|thread))\\.[A-Z]).*")
                 .check(MAIN);
     }

@@ -34,7 +34,7 @@ public final class RunClock implements WriterClock {
                 base.keep(),
                 base.excluded(),
                 base.workDirectory(),
-                base.copiesAgain(),
+                base.copiesAgain(), false,
                 base.progress(),
                 base.onPoint(),
                 this);

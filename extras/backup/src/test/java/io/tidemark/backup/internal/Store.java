@@ -40,6 +40,7 @@ public final class Store implements AutoCloseable {
         this.directory = root.resolve("backup");
         this.work = root.resolve("work");
         this.location = location;
+        var unused = directory.toFile().mkdirs();
         this.objects = BackupStore.open(location);
     }
 
@@ -77,6 +78,7 @@ public final class Store implements AutoCloseable {
                 List.of(),
                 work,
                 false,
+                false,
                 progress,
                 point -> {},
                 () -> System.currentTimeMillis() + aheadMs.get());
@@ -88,7 +90,7 @@ public final class Store implements AutoCloseable {
 
     public Writer writer(Client client) throws InterruptedException {
         final String clusterId = client.admin().describeCluster().clusterId();
-        objects.register(clusterId, true);
+        objects.register(clusterId);
         return Writer.takeOver(client, objects, clusterId, settings());
     }
 

@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
             BackupRunCommand.class,
             BackupDescribeCommand.class,
             BackupVerifyCommand.class,
-            BackupRestoreCommand.class
+            BackupRestoreCommand.class,
+            BackupChooseCommand.class
         })
 public final class BackupCommand extends CommandGroup {}

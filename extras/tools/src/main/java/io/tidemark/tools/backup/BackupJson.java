@@ -37,6 +37,12 @@ final class BackupJson {
         json.writeEndObject();
     }
 
+    static void writeChosen(JsonGenerator json, String clusterId) throws IOException {
+        json.writeStartObject();
+        json.writeStringField("chosen", clusterId);
+        json.writeEndObject();
+    }
+
     private static void point(JsonGenerator json, BackupDescription backup, boolean isDamaged) throws IOException {
         json.writeStringField("clusterId", backup.clusterId());
         json.writeStringField("location", backup.location());

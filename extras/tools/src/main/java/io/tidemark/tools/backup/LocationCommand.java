@@ -13,8 +13,8 @@ import picocli.CommandLine.Parameters;
 abstract class LocationCommand extends Subcommand implements Callable<Integer> {
     @Parameters(
             paramLabel = "LOCATION",
-            description = "The backup: a directory, or a URI such as s3://bucket/prefix. The store's credentials come "
-                    + "from the environment.")
+            description = "The backup: an existing directory, or a URI such as s3://bucket/prefix. The store's "
+                    + "credentials come from the environment.")
     private String location = "";
 
     @Option(names = "--json", description = "Print JSON objects, one per line.")

@@ -1,5 +1,7 @@
 package io.tidemark.backup.internal.restore;
 
+import io.tidemark.backup.internal.store.Baseline;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.internal.NameLists;
 import io.tidemark.backup.internal.store.ClusterBackup;
@@ -129,7 +131,7 @@ final class Choice {
 
     /** Asks if an incomplete point and the point that was restored each have records that the other lacks. */
     private void requireWhole(Selection.Pick pick) {
-        final Baseline baseline = history.baselineOf(pick);
+        final Baseline baseline = pick.baselineIn(history);
         if (baseline == null || !exceeds(baseline, pick.point())) {
             return;
         }
@@ -368,10 +370,10 @@ final class Choice {
         final Selection.Pick pick = offer.picks().get(0);
         final Point point = pick.point();
         final Point last = request.until() == null ? point : restored.last();
-        final Origin.Source source = new Origin.Source(pick.clusterId(), point.offset(), point.timeMs());
+        final Origin.Source source = new Origin.Source(pick.clusterId(), point.offset(), point.timeMs(), point.ends());
         return last == null || restored.id().equals(targetId)
                 ? null
-                : history.originAfter(restored, last, source, targetId);
+                : history.originAfter(restored, last, source, targetId, !request.cluster().isEmpty());
     }
 
     /** A restore of an ancestor's time replaces the newest cluster too, but its marks name only that ancestor. */

@@ -1,5 +1,8 @@
 package io.tidemark.backup.internal.restore;
 
+import io.tidemark.backup.internal.Leaders;
+import io.tidemark.client.internal.admin.TopicLosses;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.internal.NameLists;
 import io.tidemark.backup.internal.store.BackupStore;
@@ -54,38 +57,38 @@ final class IfEmpty {
 
     /** Returns the location's history once no former writer runs, or null if nothing is to be restored. */
     static @Nullable History historyToRestore(
-            BackupStore store, RestoreRequest request, String targetId, boolean isUnfinished) {
-        final History before = new History(store, store.clusters(request.cluster()), false);
-        if (!isUnfinished && hasDeletedItsTopics(store, before, targetId)) {
+            Client client, BackupStore store, RestoreRequest request, String targetId, boolean isUnfinished) {
+        final History before = new History(store, store.clusters(request.cluster()));
+        if (!isUnfinished && wasUsed(client, store, before.find(targetId), targetId)) {
             return null;
         }
         before.matching(request.cluster()).stream()
                 .filter(cluster -> !cluster.id().equals(targetId) && cluster.isLeased())
                 .forEach(IfEmpty::awaitWriter);
-        final History history = new History(store, before.ids(), true);
+        final History history = new History(store, before.ids());
         if (isUnfinished || mayHaveRecords(history, request, targetId)) {
             return history;
         }
         LOG.warn(
                 "the cluster starts empty, because {}: location={}; that is right for a first start. Otherwise stop"
-                        + " the service, check that the location is right and mounted, and start with an empty data"
+                        + " the service, check that the location is right, and start with an empty data"
                         + " directory",
                 history.ids().isEmpty() ? "the location has no backup" : "its backup has no records",
                 store.location());
         return null;
     }
 
-    /** A deleted topic leaves no trace in the cluster, but the location knows that this cluster has had records. */
-    private static boolean hasDeletedItsTopics(BackupStore store, History history, String targetId) {
-        final ClusterBackup own = history.find(targetId);
-        if (own != null && own.hasRecords()) {
-            LOG.warn(
-                    "the cluster has no records although its own backup has, so its topics count as deleted and are"
-                            + " not restored: location={}, cluster={}; 'tidemark backup restore' brings them back",
-                    store.location(),
-                    targetId);
+    /**
+     * Returns whether the location knows that this cluster has had records. The comparison then finds out whether their
+     * topics were deleted. A restored cluster without a point has nothing to compare, so its deletions decide.
+     */
+    private static boolean wasUsed(Client client, BackupStore store, @Nullable ClusterBackup own, String targetId) {
+        if (own != null && (own.hadRecords() || own.hasRestore())) {
+            return true;
         }
-        return (own != null && own.hadRecords()) || new Origins(store).readOrNull(targetId) != null;
+        try (Leaders leaders = new Leaders(client)) {
+            return new Origins(store).readOrNull(targetId) != null && TopicLosses.mayHaveDeletedAny(leaders.context());
+        }
     }
 
     private static void awaitWriter(ClusterBackup cluster) {
@@ -103,7 +106,7 @@ final class IfEmpty {
         }
     }
 
-    private static boolean mayHaveRecords(History history, RestoreRequest request, String targetId) {
+    static boolean mayHaveRecords(History history, RestoreRequest request, String targetId) {
         // If the user has chosen a cluster or a time that the location lacks, the plan says so.
         if (!request.cluster().isEmpty()
                 || request.until() != null

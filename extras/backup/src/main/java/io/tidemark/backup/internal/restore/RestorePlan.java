@@ -1,5 +1,7 @@
 package io.tidemark.backup.internal.restore;
 
+import io.tidemark.backup.internal.store.Baseline;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.Behind;
 import io.tidemark.backup.Gap;
@@ -62,8 +64,8 @@ public final class RestorePlan {
         }
         try (BackupStore store = BackupStore.open(request.location())) {
             final History history = request.isOnlyIfEmpty()
-                    ? IfEmpty.historyToRestore(store, request, plan.targetId, !own.isEmpty())
-                    : new History(store, store.requireClusters(request.cluster()), false);
+                    ? IfEmpty.historyToRestore(client, store, request, plan.targetId, !own.isEmpty())
+                    : new History(store, store.requireClusters(request.cluster()));
             if (history != null) {
                 plan.choose(history);
                 plan.checkTopics(client, all);
@@ -88,7 +90,7 @@ public final class RestorePlan {
                         + " because it lacks its groups; set that key again when they have all started"));
         origin = choice.originAfter(offer);
         picks.stream().filter(this::hasGroups).forEach(pick -> {
-            addFormerOffsets(pick, history.baselineOf(pick));
+            addFormerOffsets(pick, pick.baselineIn(history));
             offsets.add(pick.topic(), pick.topic());
         });
     }
@@ -193,7 +195,7 @@ public final class RestorePlan {
                 null);
     }
 
-    RestoreRequest request() {
+    public RestoreRequest request() {
         return request;
     }
 

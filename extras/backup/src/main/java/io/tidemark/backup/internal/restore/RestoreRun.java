@@ -1,5 +1,9 @@
 package io.tidemark.backup.internal.restore;
 
+import java.util.Set;
+import java.util.HashSet;
+import java.util.concurrent.TimeUnit;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.Gap;
 import io.tidemark.backup.Restore;
@@ -38,6 +42,11 @@ public final class RestoreRun implements ChunkScan.Sink {
     private static final int REPORT_BYTES = 1 << 20;
     private static final int GROWN_REPLICAS = 3;
 
+    private static final String DURABILITY = "durability";
+    private static final String FLUSH_MESSAGES = "flush.messages";
+    private static final long FSYNC_NS_MAX = TimeUnit.MINUTES.toNanos(2);
+    private static final long FSYNC_POLL_NS = TimeUnit.MILLISECONDS.toNanos(20);
+
     /** With these, a topic accepts every record as it is, and deletes none. */
     private static final Map<String, String> WHILE_LOADING = Map.of(
             "cleanup.policy",
@@ -59,6 +68,9 @@ public final class RestoreRun implements ChunkScan.Sink {
     private final RestoreTargets targets;
     private final Loader loader;
     private final long totalBytes;
+    /** The targets that the user had created as fsynced, and that stay so. */
+    private final Set<String> wereFsynced = new HashSet<>();
+
     private long doneBytes;
     private long reportedBytes;
 
@@ -157,9 +169,10 @@ public final class RestoreRun implements ChunkScan.Sink {
                     targets.requireRestored(end.getKey(), existing.topicId(), end.getValue());
                 }
             }
-            if (topic.config().durability() == NewTopic.Durability.FSYNCED) {
-                settings.put("durability", "fsynced");
+            if (!isMarked && isFsynced(existing)) {
+                wereFsynced.add(pick.target());
             }
+            settings.put(DURABILITY, "fsynced");
             alter(pick.target(), settings);
             if (existing.partitions().size() < topic.partitions().size()) {
                 // Each record returns to the partition that it had.
@@ -178,12 +191,8 @@ public final class RestoreRun implements ChunkScan.Sink {
         final TopicBackup.Config config = pick.topic().config();
         final NewTopic.Builder topic = NewTopic.builder(pick.target())
                 .partitions(pick.topic().partitions().size())
+                .durability(NewTopic.Durability.FSYNCED)
                 .ifNotExists();
-        // A backup made while flush.messages=1 took effect has both that and replicated, which would conflict.
-        final String flushMessages = settings.get("flush.messages");
-        if (flushMessages == null || Long.parseLong(flushMessages) >= Integer.MAX_VALUE) {
-            topic.durability(config.durability());
-        }
         final boolean grows = config.replicas() == 0 || config.replicas() > brokers;
         if (!grows) {
             topic.replicationFactor(config.replicas());
@@ -240,7 +249,29 @@ public final class RestoreRun implements ChunkScan.Sink {
         loader.onLost(partition, gap.fromOffset(), gap.toOffset());
     }
 
+    private static boolean isFsynced(TopicDescription topic) {
+        return topic.partitions().stream().allMatch(each -> each.durability() == NewTopic.Durability.FSYNCED);
+    }
+
+    /**
+     * Every topic is fsynced while it loads. Otherwise a power failure could keep the origin and the removal of the
+     * marks, and lose the records. An existing topic shows that change only when its replicas have fsynced their logs.
+     */
+    private void awaitFsync(String topic) {
+        final long startNs = System.nanoTime();
+        while (!isFsynced(admin.describeTopic(topic))) {
+            if (System.nanoTime() - startNs > FSYNC_NS_MAX) {
+                throw new BackupException(
+                        "the restored records are not on disk yet: topic=" + topic
+                                + "; check its replicas with 'tidemark topic describe', and run the restore again",
+                        null);
+            }
+            Runner.pause(FSYNC_POLL_NS);
+        }
+    }
+
     private void complete(Selection.Pick pick) {
+        awaitFsync(pick.target());
         for (PartitionBackup partition : pick.topic().partitions()) {
             if (partition.copy().startOffset() > 0) {
                 admin.deleteRecords(
@@ -256,6 +287,13 @@ public final class RestoreRun implements ChunkScan.Sink {
                         settings.put(key, pick.topic().config().settings().getOrDefault(key, "")));
         if (plan.keepsConsumed(pick)) {
             settings.put("retention.consumed.ms", "");
+        }
+        // A backup made while flush.messages=1 took effect has both that and replicated, which would conflict.
+        final String flushMessages = pick.topic().config().settings().getOrDefault(FLUSH_MESSAGES, "");
+        if (pick.topic().config().durability() == NewTopic.Durability.REPLICATED
+                && (flushMessages.isEmpty() || Long.parseLong(flushMessages) >= Integer.MAX_VALUE)
+                && !wereFsynced.contains(pick.target())) {
+            settings.putAll(Map.of(DURABILITY, "replicated", FLUSH_MESSAGES, flushMessages));
         }
         alter(pick.target(), settings);
     }

@@ -1,5 +1,8 @@
 package io.tidemark.backup.internal.restore;
 
+import io.tidemark.backup.internal.store.History;
+import io.tidemark.backup.internal.store.Baseline;
+import java.util.Objects;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.internal.NameLists;
@@ -21,7 +24,12 @@ import org.jspecify.annotations.Nullable;
 /** What one cluster's journal offers for a request. */
 final class Selection {
     /** A topic of a point in a cluster's journal, and its name in the cluster that is restored. */
-    record Pick(String clusterId, Point point, TopicBackup topic, String target) {}
+    record Pick(String clusterId, Point point, TopicBackup topic, String target) {
+        @Nullable
+        Baseline baselineIn(History history) {
+            return history.baselineOf(history.get(clusterId), point);
+        }
+    }
 
     private final String clusterId;
     private final RestoreRequest request;

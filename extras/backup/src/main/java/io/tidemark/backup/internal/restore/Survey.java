@@ -1,5 +1,7 @@
 package io.tidemark.backup.internal.restore;
 
+import java.util.Map;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.BackupStatus;
@@ -34,7 +36,7 @@ public final class Survey {
 
     /** {@code named} is what the user gave as a cluster's id, or nothing. */
     public Survey(BackupStore store, String named) {
-        history = new History(store, store.requireClusters(named), false);
+        history = new History(store, store.requireClusters(named));
         final List<ClusterBackup> all = history.all();
         nowMs = System.currentTimeMillis();
         clusters = all.stream()
@@ -97,8 +99,22 @@ public final class Survey {
 
     public List<BackupStatus> statuses() {
         return clusters.stream()
-                .map(cluster -> status(cluster, !hasSuccessor(cluster)))
+                .map(cluster -> status(cluster, !hasSuccessor(cluster), cluster.equals(clusters.get(0))))
                 .toList();
+    }
+
+    /** Plans a restore into an empty cluster, so that a check fails whenever that would fail or ask. */
+    private List<String> problemsOfRestore() {
+        final RestoreRequest request = new RestoreRequest(history.location(), Map.of(), null, "", false, false, false, true);
+        try {
+            final ClusterBackup chosen = IfEmpty.mayHaveRecords(history, request, "")
+                    ? new Choice(history, request, Map.of(), "").make().cluster()
+                    : clusters.get(0);
+            return chosen.equals(clusters.get(0)) ? List.of() : status(chosen, true, false).problems();
+        } catch (BackupException e) {
+            return List.of("a restore would fail, because " + e.getMessage() + ". To give up the backups of all other"
+                    + " clusters, run 'tidemark backup choose LOCATION --cluster ID'");
+        }
     }
 
     public BackupStatus statusOf(String prefix) {
@@ -115,17 +131,16 @@ public final class Survey {
                                     clusters.stream().map(ClusterBackup::id).toList()) + "; choose one of them",
                     null);
         }
-        return status(found.get(0), true);
+        return status(found.get(0), true, false);
     }
 
-    private BackupStatus status(ClusterBackup cluster, boolean listsObjects) {
+    private BackupStatus status(ClusterBackup cluster, boolean listsObjects, boolean isFirst) {
         final ClusterBackup successor = history.successorOf(cluster);
         final Origin origin = cluster.origin();
         final BackupException damage = cluster.damage();
         final Point last = cluster.last();
         final List<String> notes = new ArrayList<>(history.originNotes(cluster));
         final List<String> problems = new ArrayList<>();
-        notes.addAll(history.forksFrom(cluster));
         if (successor != null) {
             notes.add("cluster " + successor.id() + " has succeeded this one, whose backup "
                     + (history.passedOverBy(successor).contains(cluster.id())
@@ -156,6 +171,9 @@ public final class Survey {
             problems.add("the last restore point is in the future, so its age is unknown: point="
                     + Instant.ofEpochMilli(last.timeMs()) + ", now=" + Instant.ofEpochMilli(nowMs)
                     + "; correct the clock of the writer or of this host, and run the backup again");
+        }
+        if (isFirst && problems.isEmpty()) {
+            problems.addAll(problemsOfRestore());
         }
         if (last != null && !cluster.equals(clusters.get(0)) && nowMs - last.timeMs() > last.keepMs()) {
             notes.add("the last point is older than the time to keep points, and nothing deletes a former cluster's"

@@ -1,5 +1,6 @@
 package io.tidemark.backup.internal.restore;
 
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.BackupVerification;
 import io.tidemark.backup.Gap;
@@ -42,7 +43,7 @@ public final class Verifier implements JournalReader.Handler, ChunkScan.Sink {
         if (found.isLastPointIntact()) {
             return found;
         }
-        final History history = new History(store, store.clusters(clusterId), false);
+        final History history = new History(store, store.clusters(clusterId));
         final ClusterBackup cluster = history.find(clusterId);
         if (cluster == null || found.problems().isEmpty()) {
             return found;

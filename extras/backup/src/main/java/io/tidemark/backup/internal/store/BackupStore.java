@@ -27,10 +27,10 @@ import org.slf4j.LoggerFactory;
 public final class BackupStore implements AutoCloseable {
     static final String CLUSTERS = "clusters/";
     static final String ORIGIN = ".origin";
+    static final Pattern GENERATED_ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupStore.class);
     private static final Pattern CLUSTER_ID = Pattern.compile("[a-z0-9][a-z0-9-]*");
-    private static final Pattern GENERATED_ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
     private static final int CLUSTERS_MAX = 1_000;
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -68,58 +68,33 @@ public final class BackupStore implements AutoCloseable {
                 : location.replaceFirst("/*(\\?|$)", "/" + clusterId + "$1");
     }
 
-    /**
-     * Adds a cluster to the list.
-     *
-     * @param createsLocation whether to create a missing directory, which may instead be one that is not mounted
-     */
-    public void register(String clusterId, boolean createsLocation) {
-        final String key = CLUSTERS + clusterId;
+    /** Adds a cluster to the list. */
+    public void register(String clusterId) {
+        requireDirectory();
         try {
-            if (exists(key)) {
-                return;
-            }
-            if (createsLocation) {
-                final boolean isNew = StoreLocation.isDirectory(location) && !Files.exists(Path.of(location, CLUSTERS));
-                root.replace(key, null, entryOf(clusterId));
-                if (isNew && isOnRootFileSystem(Path.of(location))) {
-                    LOG.warn(
-                            "a new backup was created on the root file system: location={}; if a share belongs there,"
-                                    + " stop the backup, delete what it has written, and mount the share",
-                            location);
-                }
-            } else {
-                putEntry(clusterId);
+            if (!exists(CLUSTERS + clusterId)) {
+                refresh(clusterId);
             }
         } catch (IOException e) {
             throw failed("written", e);
         }
     }
 
-    /** Leaves out the temporary directory, which tests and trials use, and where nobody expects a share. */
-    private static boolean isOnRootFileSystem(Path directory) {
-        try {
-            return !directory.startsWith(
-                            Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath())
-                    && Files.getFileStore(directory).equals(Files.getFileStore(Path.of("/")));
-        } catch (IOException unknown) {
-            return false;
+    /** Nothing creates the location's own directory, because a share that is not mounted would look like a new one. */
+    private void requireDirectory() {
+        if (StoreLocation.isDirectory(location) && Files.notExists(Path.of(location))) {
+            throw new BackupException(
+                    "the backup's directory does not exist: location=" + location + "; mount its share, or correct the"
+                            + " location. For a new backup, create the directory first",
+                    null);
         }
-    }
-
-    private static byte[] entryOf(String clusterId) {
-        return (clusterId + "\n").getBytes(StandardCharsets.UTF_8);
-    }
-
-    private void putEntry(String clusterId) throws IOException {
-        final byte[] content = entryOf(clusterId);
-        root.put(CLUSTERS + clusterId, content.length, () -> new ByteArrayInputStream(content));
     }
 
     /** Writes a cluster's entry again, so that it is younger than a bucket's age rule. */
     public void refresh(String clusterId) {
+        final byte[] content = (clusterId + "\n").getBytes(StandardCharsets.UTF_8);
         try {
-            putEntry(clusterId);
+            root.put(CLUSTERS + clusterId, content.length, () -> new ByteArrayInputStream(content));
         } catch (IOException e) {
             throw failed("written", e);
         }
@@ -156,6 +131,7 @@ public final class BackupStore implements AutoCloseable {
     }
 
     public Listing listing() {
+        requireDirectory();
         final Listing found = new Listing(new TreeSet<>(), new TreeSet<>());
         int count = 0;
         try {

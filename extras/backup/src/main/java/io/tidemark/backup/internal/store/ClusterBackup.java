@@ -1,5 +1,8 @@
 package io.tidemark.backup.internal.store;
 
+import java.util.List;
+import java.util.Comparator;
+import java.util.stream.Stream;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.log.RemoteSummary;
@@ -12,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterBackup {
     private final BackupStore store;
     private final String id;
+    private final Consent consent;
     private @Nullable Origin origin;
     private @Nullable BackupException originFailure;
     private @Nullable RemoteSummary summary;
@@ -22,6 +26,7 @@ public final class ClusterBackup {
     public ClusterBackup(BackupStore store, String id) {
         this.store = store;
         this.id = id;
+        this.consent = Consent.read(store, id);
         try {
             origin = new Origins(store).read(id);
         } catch (BackupException e) {
@@ -62,6 +67,35 @@ public final class ClusterBackup {
         return originFailure;
     }
 
+    /** Returns the backups that this cluster was restored from, from its parent on. */
+    List<Origin.Ancestor> ancestors() {
+        return origin == null ? List.of() : origin.ancestors();
+    }
+
+    /** Returns the backups that an operator or a restore has given up for this cluster. */
+    List<Origin.Ancestor> passedOver() {
+        return Stream.concat(consent.givenUp().stream(), origin == null ? Stream.of() : origin.passedOver().stream())
+                .toList();
+    }
+
+    /** Returns the last point of a backup whose records this cluster has got or given up, or null. */
+    Origin.@Nullable Ancestor seen(String clusterId) {
+        return Stream.concat(passedOver().stream(), ancestors().stream())
+                .filter(each -> each.clusterId().equals(clusterId))
+                .max(Comparator.comparingLong(Origin.Ancestor::lastPoint))
+                .orElse(null);
+    }
+
+    /** Returns whether an operator has given up what only a point of this cluster's own backup has. */
+    public boolean hasGivenUp(Point point) {
+        return consent.givenUp().contains(new Origin.Ancestor(id, point.offset(), point.timeMs()));
+    }
+
+    /** Returns the time of the last restore or choice of this cluster, or 0. */
+    long decidedMs() {
+        return Math.max(consent.timeMs(), origin == null ? 0 : origin.restoredMs());
+    }
+
     public boolean hasManifest() {
         return summary != null;
     }
@@ -87,6 +121,16 @@ public final class ClusterBackup {
 
     private static boolean hasRecords(Point point) {
         return point.topics().stream().anyMatch(topic -> topic.extent() > 0);
+    }
+
+    /** Returns whether it has records beside those of an unfinished restore. */
+    boolean hasFinishedRecords() {
+        return last != null && last.topics().stream().anyMatch(topic -> topic.extent() > 0 && !topic.wasBeingRestored());
+    }
+
+    /** Returns whether its last point can be read, and has all that the cluster had at some time. */
+    boolean isComplete() {
+        return damage == null && last != null && last.completeMs() > 0;
     }
 
     /** Returns whether a present or a deleted topic has had records. */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param restoredMs when the restore ended, by its own clock
  * @param source the point that was restored
  * @param ancestors the cluster that was restored, and then its own ancestors
- * @param passedOver the damaged or incomplete backups that the restore did not take
+ * @param passedOver the backups that were given up by this restore, or before it
  * @param since the cluster's first complete point after the restore; null until its writer has added that
  */
 public record Origin(
@@ -26,20 +26,26 @@ public record Origin(
     public static final int ANCESTORS_MAX = 1_000;
     static final int BYTES_MAX = 256 << 10;
 
-    private static final String VERSION = "version 1\n";
+    static final String VERSION = "version 1\n";
     private static final String CHECKSUM = "crc32c ";
 
     /**
      * A cluster's backup as the restore has seen it.
      *
      * @param lastPoint the offset of its last point, or -1 if none could be read
-     * @param silentSinceMs the time of a manifest whose writer a restore has waited for in vain, or 0. The lease in
-     *     that manifest no longer counts
      */
-    public record Ancestor(String clusterId, long lastPoint, long lastPointMs, long silentSinceMs) {}
+    public record Ancestor(String clusterId, long lastPoint, long lastPointMs) {}
 
-    /** A point of the parent or, after a restore of an earlier time, of any ancestor. */
-    public record Source(String clusterId, long point, long timeMs) {}
+    /**
+     * A point of the parent or, after a restore of an earlier time, of any ancestor.
+     *
+     * @param ends its {@link Point#ends}, which outlive the point; {@link Point#NO_ENDS} if release 0.9 has stored it
+     */
+    public record Source(String clusterId, long point, long timeMs, long ends) {
+        Ancestor seen() {
+            return new Ancestor(clusterId, point, timeMs);
+        }
+    }
 
     /** The offset and the time of a point. */
     public record Since(long point, long timeMs) {}
@@ -57,13 +63,9 @@ public record Origin(
         return ancestors.get(0).clusterId();
     }
 
-    public boolean names(String clusterId) {
-        return ancestors.stream().anyMatch(ancestor -> ancestor.clusterId().equals(clusterId));
-    }
-
     public byte[] encode() {
         final StringBuilder text = new StringBuilder(VERSION + "restored " + restoredMs + "\n");
-        text.append("source " + source.clusterId() + " " + source.point() + " " + source.timeMs() + "\n");
+        text.append("source " + source.clusterId() + " " + source.point() + " " + source.timeMs() + " " + source.ends() + "\n");
         ancestors.forEach(each -> text.append("ancestor " + fieldsOf(each)));
         passedOver.forEach(each -> text.append("passed " + fieldsOf(each)));
         if (since != null) {
@@ -72,11 +74,12 @@ public record Origin(
         return sealed(text.toString()).getBytes(UTF_8);
     }
 
-    private static String fieldsOf(Ancestor seen) {
-        return seen.clusterId() + " " + seen.lastPoint() + " " + seen.lastPointMs() + " " + seen.silentSinceMs() + "\n";
+    /** Release 0.9 needs a fourth field. */
+    static String fieldsOf(Ancestor seen) {
+        return seen.clusterId() + " " + seen.lastPoint() + " " + seen.lastPointMs() + " 0\n";
     }
 
-    private static String sealed(String body) {
+    static String sealed(String body) {
         final CRC32C crc = new CRC32C();
         crc.update(body.getBytes(UTF_8));
         return body + CHECKSUM + Long.toHexString(crc.getValue()) + "\n";
@@ -88,8 +91,8 @@ public record Origin(
         return text.equals(sealed(text.substring(0, Math.max(0, text.lastIndexOf(CHECKSUM)))));
     }
 
-    /** Ignores lines and fields that it does not know. */
-    public static Origin decode(byte[] bytes) throws IOException {
+    /** Returns the fields of each line. */
+    static List<String[]> linesOf(byte[] bytes) throws IOException {
         final String text = new String(bytes, UTF_8);
         if (!isIntact(bytes)) {
             throw new IOException("its checksum is wrong");
@@ -97,18 +100,22 @@ public record Origin(
         if (!text.startsWith(VERSION)) {
             throw new IOException("a later release has written it");
         }
+        return text.lines().map(line -> line.split(" ", -1)).toList();
+    }
+
+    /** Ignores lines and fields that it does not know. */
+    public static Origin decode(byte[] bytes) throws IOException {
         final List<Ancestor> ancestors = new ArrayList<>();
         final List<Ancestor> passedOver = new ArrayList<>();
         long restoredMs = 0;
         Source source = null;
         Since since = null;
         try {
-            for (String line : text.lines().toList()) {
-                final String[] fields = line.split(" ", -1);
+            for (String[] fields : linesOf(bytes)) {
                 switch (fields[0]) {
                     case "restored" -> restoredMs = number(fields, 1);
                     case "since" -> since = new Since(number(fields, 1), number(fields, 2));
-                    case "source" -> source = new Source(fields[1], number(fields, 2), number(fields, 3));
+                    case "source" -> source = new Source(fields[1], number(fields, 2), number(fields, 3), fields.length > 4 ? number(fields, 4) : Point.NO_ENDS);
                     case "ancestor" -> ancestors.add(ancestor(fields));
                     case "passed" -> passedOver.add(ancestor(fields));
                     default -> {}
@@ -123,8 +130,8 @@ public record Origin(
         return new Origin(restoredMs, source, List.copyOf(ancestors), List.copyOf(passedOver), since);
     }
 
-    private static Ancestor ancestor(String[] fields) {
-        return new Ancestor(fields[1], number(fields, 2), number(fields, 3), number(fields, 4));
+    static Ancestor ancestor(String[] fields) {
+        return new Ancestor(fields[1], number(fields, 2), number(fields, 3));
     }
 
     private static long number(String[] fields, int index) {

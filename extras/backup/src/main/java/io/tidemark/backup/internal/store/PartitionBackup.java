@@ -42,8 +42,6 @@ import org.jspecify.annotations.Nullable;
  * fields are part of the stored format, whose rules {@link Point} has.
  */
 public final class PartitionBackup {
-    public static final String RECORDS_LOST = "the cluster has lost records that were already copied";
-
     private static final int GAPS_MAX = 8;
     private static final int REASON_LENGTH_MAX = 500;
 
@@ -75,6 +73,9 @@ public final class PartitionBackup {
 
     /** Why the partition is behind, or empty if it is not. */
     private String reasonBehind = "";
+
+    /** Whether the log has lost records of the current copy since the last point. Not stored. */
+    private boolean hasLostRecords;
 
     /** Whether the topic had {@code retention.consumed.ms} at the last cut. Not stored. */
     private boolean deletesConsumed;
@@ -156,16 +157,26 @@ public final class PartitionBackup {
         }
     }
 
-    /**
-     * Ends both copies, because the log has another history than they were read from. A {@code HistoryCheck} examines
-     * only the current copy. The next one would otherwise continue in the new history, and replace it with a mix of
-     * both.
-     */
+    /** Ends both copies. The next one would otherwise continue in the log's new history, and be a mix of two. */
     public void markAllBroken(String reason) {
         markBroken(copy, reason);
         if (next != null) {
             next.markBroken();
         }
+    }
+
+    /** Ends the copies, because the log no longer has records of the current one. */
+    public void markLost() {
+        hasLostRecords = true;
+        markAllBroken("the cluster has lost records that were already copied");
+    }
+
+    public boolean hasLostRecords() {
+        return hasLostRecords;
+    }
+
+    void onInPoint() {
+        hasLostRecords = false;
     }
 
     /**

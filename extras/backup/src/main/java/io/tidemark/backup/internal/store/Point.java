@@ -1,5 +1,7 @@
 package io.tidemark.backup.internal.store;
 
+import java.util.zip.CRC32C;
+import java.nio.charset.StandardCharsets;
 import io.tidemark.backup.Behind;
 import io.tidemark.client.TopicDescription;
 import java.io.BufferedInputStream;
@@ -73,6 +75,9 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class Point {
+    /** Differs from the {@link #ends} of every point. */
+    static final long NO_ENDS = -1;
+
     private static final int DELETED_MAX = 1_000;
     private static final long KEEP_DEFAULT_MS = Duration.ofDays(7).toMillis();
 
@@ -103,7 +108,6 @@ public final class Point {
     private final TreeMap<Long, Long> abandoned = new TreeMap<>();
 
     private ClockRecord clock;
-    private boolean hasAddition = true;
     private long createdMs;
     private long offset = -1;
     private long timeMs;
@@ -140,14 +144,6 @@ public final class Point {
 
     public ClockRecord clock() {
         return clock;
-    }
-
-    /**
-     * Returns false if this state was read from a point of release 0.8, or from one whose addition has another version.
-     * A new writer must then look for the copies' last batches in the journal.
-     */
-    public boolean hasAddition() {
-        return hasAddition;
     }
 
     /** Returns for how long points are kept. It is stored, so that a writer without that setting uses the same time. */
@@ -195,6 +191,22 @@ public final class Point {
 
     public List<Deleted> deleted() {
         return deleted;
+    }
+
+    /** Returns a checksum of the partitions' names and end offsets, both of which a restore keeps. */
+    public long ends() {
+        final CRC32C crc = new CRC32C();
+        partitions().stream()
+                .filter(each -> each.copy().endOffset() > 0)
+                .map(each -> each.name() + " " + each.copy().endOffset() + "\n")
+                .sorted()
+                .forEach(line -> crc.update(line.getBytes(StandardCharsets.UTF_8)));
+        return crc.getValue();
+    }
+
+    /** Returns whether this point has those {@link #ends}, and no topic with records was deleted after an offset. */
+    boolean isUnchanged(long ends, long sinceOffset) {
+        return ends() == ends && deleted.stream().noneMatch(each -> each.point() >= sinceOffset && each.extent() > 0);
     }
 
     /** Returns the first offset of the journal that a restore of this point reads. */
@@ -297,10 +309,11 @@ public final class Point {
      * @param current the topics that the cluster lists and the backup includes
      * @param hidden the topics that stay although they are not listed, because the writer may only have lost the right
      *     to describe them
+     * @param hasAuthorizer whether a new topic may instead be an old one that the writer may now describe
      * @return the names that no topic has any longer, which the caller releases from the client's metadata
      */
     public List<String> follow(
-            List<TopicDescription> current, Collection<TopicBackup> hidden, Supplier<PartitionCopy> newCopy) {
+            List<TopicDescription> current, Collection<TopicBackup> hidden, boolean hasAuthorizer, Supplier<PartitionCopy> newCopy) {
         final Map<UUID, TopicBackup> gone = new HashMap<>(topics);
         hidden.forEach(topic -> gone.remove(topic.id()));
         for (TopicDescription description : current) {
@@ -312,9 +325,9 @@ public final class Point {
             while (topic.partitions().size() < description.partitions().size()) {
                 // A partition that was created after the cut of 12:00 had no record then, so even its empty copy is
                 // complete up to 12:00. With 0, each new partition would make the whole point count as never complete
-                // until it is copied. But a topic that the backup had only left out may have older records, so it does
-                // begin with 0.
-                final boolean wasLeftOut = formerlyExcluded.test(topic.name())
+                // until it is copied. But a topic that the backup may only have left out can have older records, so it
+                // does begin with 0.
+                final boolean wasLeftOut = (hasAuthorizer && !topic.isInPoint()) || formerlyExcluded.test(topic.name())
                         || deleted.stream().anyMatch(other -> other.id().equals(topic.id()));
                 topic.addPartition(newCopy.get(), wasLeftOut ? 0 : cutMs);
             }
@@ -447,9 +460,9 @@ public final class Point {
             }
             // A point of release 0.8 ends here, so read() returns -1. The point is whole without the addition, so one
             // of another version is ignored too. The clock's jumps up to this point are then unknown.
-            point.hasAddition = in.read() == ADDITION_VERSION;
-            point.clock = point.hasAddition ? ClockRecord.read(in) : new ClockRecord(timeMs, offset + 1);
-            if (point.hasAddition) {
+            final boolean hasAddition = in.read() == ADDITION_VERSION;
+            point.clock = hasAddition ? ClockRecord.read(in) : new ClockRecord(timeMs, offset + 1);
+            if (hasAddition) {
                 for (TopicBackup topic : point.topics()) {
                     topic.readAddition(in);
                 }

@@ -112,6 +112,7 @@ public final class TopicBackup {
 
     void onInPoint() {
         isInPoint = true;
+        partitions.forEach(PartitionBackup::onInPoint);
     }
 
     /**

@@ -23,6 +23,7 @@ public record WriterSettings(
         List<Pattern> excluded,
         Path workDirectory,
         boolean copiesAgain,
+        boolean isExclusive,
         RemoteLog.Progress progress,
         Consumer<BackupDescription> onPoint,
         WriterClock clock) {
@@ -47,7 +48,7 @@ public record WriterSettings(
     public WriterSettings excluding(List<String> regexes) {
         final List<Pattern> patterns = regexes.stream().map(Pattern::compile).toList();
         return new WriterSettings(
-                location, interval, keep, patterns, workDirectory, copiesAgain, progress, onPoint, clock);
+                location, interval, keep, patterns, workDirectory, copiesAgain, isExclusive, progress, onPoint, clock);
     }
 
     public boolean includes(String topic) {

@@ -66,8 +66,6 @@ final class BackupRounds {
     private static final long RENEWAL_MS_MIN = TimeUnit.DAYS.toMillis(1);
     private static final String BACKLOG = "it has a backlog";
     private static final String OPEN_TRANSACTION = "it waits for an open transaction";
-    private static final String UNLISTED = "the cluster does not list the partition; if it has returned to data"
-            + " directories from before the partition was added, run the backup with --once --full";
 
     private final Client client;
     private final Journal journal;
@@ -75,6 +73,7 @@ final class BackupRounds {
     private final WriterSettings settings;
     private final CopyProgress progress;
     private final Rights rights;
+    private final Comparison comparison;
     /**
      * The new copies that have reached the old copy's end once, in a read that was overtaken. {@link #renew} accepts
      * them the next time. The set is weak, because nothing removes a copy from it.
@@ -96,13 +95,9 @@ final class BackupRounds {
     private BooleanSupplier mustEnd = () -> false;
     /** Whether any pass of this round has copied a transactional batch. */
     private boolean hasSeenTransactions;
-    /**
-     * Whether this round removes the partitions that the cluster no longer lists. It is set if the user has asked for
-     * new copies, or a {@link HistoryCheck} has shown that the cluster has returned to older data directories.
-     */
-    private boolean dropsUnlisted;
 
-    BackupRounds(Client client, Journal journal, Point point, WriterSettings settings) {
+    BackupRounds(Client client, Journal journal, Point point, WriterSettings settings, Comparison comparison) {
+        this.comparison = comparison;
         this.client = client;
         this.journal = journal;
         this.point = point;
@@ -143,7 +138,6 @@ final class BackupRounds {
                 last = new Cuts(client.admin(), leaders, point, settings, rights, this::newCopy).take();
                 cut = last;
             } while (pass(last, leaders, deadlineNs, ++passes == PASSES_MAX));
-            settleUnlisted(last);
             warnOfBroken(intact);
             // A transaction may have one record below the cut in "orders", and another above the cut in "payments". A
             // restore would bring back half of it, so this point omits it, and a later one has all of it.
@@ -152,36 +146,10 @@ final class BackupRounds {
             }
         }
         // If the cluster was lost during the round, its partitions are merely behind. This request then fails, so the
-        // writer appends no point. The cluster may already have been restored into a new one, and a point after that
-        // restore would show the lost cluster as alive. Later restores would then no longer take the new cluster for
-        // its successor.
+        // writer appends no point, which would show the lost cluster as alive.
         if (point.isBehind()) {
             var unused = client.admin().describeCluster();
         }
-    }
-
-    /**
-     * Handles the partitions that the point has, and that the cluster's description of their topic lacks.
-     *
-     * <p>A topic grows from 2 partitions to 4, and the cluster then returns to data directories from before that. The
-     * partitions 2 and 3 would stay behind for ever, so the point must drop them. But a fault can hide a partition too,
-     * and later points would then lack its records without any report. They are therefore only marked as behind, unless
-     * {@link #dropsUnlisted} is set.
-     */
-    private void settleUnlisted(ClusterCut last) {
-        for (TopicPartition name : last.unlisted()) {
-            final TopicBackup topic = point.topic(name.topic());
-            // Dropping partition 2 has already dropped partition 3.
-            if (topic == null || name.partition() >= topic.partitions().size()) {
-                continue;
-            }
-            if (dropsUnlisted) {
-                topic.keepPartitions(name.partition());
-            } else {
-                topic.partitions().get(name.partition()).markBehind(UNLISTED);
-            }
-        }
-        dropsUnlisted = false;
     }
 
     private void warnOfBroken(List<PartitionBackup> wereIntact) {
@@ -218,15 +186,10 @@ final class BackupRounds {
         final long lostConnections = leaders.lostConnections();
         // A copy has 200 records. The cluster returns to data directories with 100, and gets 200 new ones. Offsets and
         // epochs repeat, so a read from 200 would succeed, and join two histories. This check breaks the copy first.
-        dropsUnlisted |= new HistoryCheck(client, lostConnections).run(to);
+        new HistoryCheck(client, lostConnections).run(to);
+        comparison.require(point, to, leaders);
         final List<Copier.Task> tasks = new ArrayList<>();
         to.ends().forEach((partition, end) -> {
-            // The copy ends at 20. An unclean election leaves 10 records, and producers append 10 others. The cut is at
-            // 20 again, so the copier would read nothing, and never notice the loss. An unconfirmed end proves no loss,
-            // because it may be below committed records.
-            if (end.isConfirmed() && end.lacksRecordsOf(partition.copy())) {
-                partition.markBroken(partition.copy(), PartitionBackup.RECORDS_LOST);
-            }
             if (!partition.copy().isBroken()) {
                 followStart(partition, to, end);
                 tasks.add(new Copier.Task(partition, partition.copy(), end.offset()));
@@ -254,8 +217,9 @@ final class BackupRounds {
         // A return to older data directories restarts the brokers, and may have happened since the check above. The
         // pass may then have appended records of the other history, and must not count that copy as complete.
         if (leaders.lostConnections() != lostConnections) {
-            dropsUnlisted |= new HistoryCheck(client, leaders.lostConnections()).run(to);
+            new HistoryCheck(client, leaders.lostConnections()).run(to);
         }
+        comparison.require(point, to, leaders);
         // This comes before the overtaken partitions are marked. A partition that is already behind does not count as
         // waiting, so the groups' offsets could get ahead of one that is both overtaken and below the cut.
         final boolean isReached = settle(to, overtaken);
@@ -356,12 +320,6 @@ final class BackupRounds {
             });
         }
         return true;
-    }
-
-    /** Begins a new copy of each partition at the user's request, and lets the next round drop the unlisted ones. */
-    void copyAgain() {
-        dropsUnlisted = true;
-        planRenewals(journal.endOffset());
     }
 
     /**

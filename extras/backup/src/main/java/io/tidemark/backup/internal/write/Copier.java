@@ -209,7 +209,12 @@ final class Copier implements BatchReader.Handler, AutoCloseable {
             partition.markBroken(current.copy, "compaction removed tombstones before they were copied");
         } else if (cause instanceof RecordsLostException
                 || (cause instanceof OffsetOutOfRangeException range && range.logStartOffset() >= 0)) {
-            partition.markBroken(current.copy, PartitionBackup.RECORDS_LOST);
+            // The next round's check decides about the current copy if only its replacement has met the loss.
+            if (current.copy.equals(partition.copy())) {
+                partition.markLost();
+            } else {
+                partition.markBroken(current.copy, "the cluster has lost its records");
+            }
         } else {
             partition.markBehind(String.valueOf(cause.getMessage()));
         }

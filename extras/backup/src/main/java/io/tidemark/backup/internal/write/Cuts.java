@@ -1,5 +1,6 @@
 package io.tidemark.backup.internal.write;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.backup.internal.Leaders;
 import io.tidemark.backup.internal.store.PartitionBackup;
 import io.tidemark.backup.internal.store.PartitionCopy;
@@ -93,6 +94,16 @@ final class Cuts {
         }
         followTopics();
         rights.warnIfPartial(leaders.context());
+        return withEnds(timeMs, commits, groupsProblem);
+    }
+
+    /** Takes a cut without the groups' offsets, instead of {@link #take}. */
+    ClusterCut takeEnds() throws InterruptedException {
+        followTopics();
+        return withEnds(settings.nowMs(), null, "");
+    }
+
+    private ClusterCut withEnds(long timeMs, @Nullable Map<UUID, List<TopicBackup.Commit>> commits, String groupsProblem) throws InterruptedException {
         hidden.forEach((topic, reason) -> topic.partitions().forEach(partition -> partition.markBehind(reason)));
         final Map<TopicPartition, Long> offsets = leaders.ends(
                 bounds.keySet().stream().map(PartitionBackup::name).toList(), belowMinIsr, this::onFailure);
@@ -128,7 +139,7 @@ final class Cuts {
                 point.topics().stream()
                         .filter(topic -> !listed.contains(topic.id()) && settings.includes(topic.name()))
                         .toList());
-        point.follow(topics, hidden.keySet(), newCopy).forEach(leaders::release);
+        point.follow(topics, hidden.keySet(), leaders.context().agent().cluster().hasAuthorizer(), newCopy).forEach(leaders::release);
         bounds.keySet().removeIf(partition -> !listed.contains(partition.topicId()));
         belowMinIsr.clear();
         unlisted.clear();

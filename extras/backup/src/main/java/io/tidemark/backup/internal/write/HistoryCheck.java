@@ -27,10 +27,6 @@ import org.jspecify.annotations.Nullable;
  * lost a connection.
  */
 final class HistoryCheck implements BatchReader.Handler {
-    private static final String OTHER_RECORDS =
-            "the cluster has other records at offsets that were already copied, as after a return to copied data"
-                    + " directories";
-
     private static final long QUIET_NS_MAX = TimeUnit.SECONDS.toNanos(10);
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -47,12 +43,18 @@ final class HistoryCheck implements BatchReader.Handler {
         this.lostConnections = lostConnections;
     }
 
-    /** Stops the copies that their logs do not continue, and returns whether there is one. */
-    boolean run(ClusterCut cut) throws InterruptedException {
+    /** Stops the copies that their logs do not continue. */
+    void run(ClusterCut cut) throws InterruptedException {
         final List<PartitionBackup> due = new ArrayList<>();
         final Map<TopicPartition, BatchReader.Position> positions = new HashMap<>();
         cut.ends().forEach((partition, end) -> {
             final PartitionCopy copy = partition.copy();
+            // The copy ends at 20. An unclean election leaves 10 records, and producers append 10 others. The cut is at
+            // 20 again, so the copier would read nothing, and never notice the loss. An unconfirmed end proves no loss,
+            // because it may be below committed records.
+            if (end.isConfirmed() && end.lacksRecordsOf(copy) && !copy.isBroken()) {
+                partition.markLost();
+            }
             final LastBatch last = copy.lastBatch();
             final long start = Math.max(copy.startOffset(), end.before().start());
             if (copy.isBroken() || copy.isCheckedAt(lostConnections) || end.offset() < copy.endOffset()) {
@@ -73,13 +75,14 @@ final class HistoryCheck implements BatchReader.Handler {
         final boolean hasOtherRecords = due.stream().anyMatch(each -> isCompared(each) && !isConfirmed(each));
         for (PartitionBackup partition : due) {
             // A batch that compaction has removed is no reason for doubt, unless another partition gives one.
-            if (hasOtherRecords && !isConfirmed(partition)) {
-                partition.markAllBroken(OTHER_RECORDS);
+            if (isCompared(partition) && !isConfirmed(partition)) {
+                partition.markLost();
+            } else if (hasOtherRecords && !isConfirmed(partition)) {
+                partition.markAllBroken("other partitions have lost records");
             }
         }
         due.removeIf(each -> each.copy().isBroken());
         updateLastBatches(due);
-        return hasOtherRecords;
     }
 
     private boolean isCompared(PartitionBackup partition) {

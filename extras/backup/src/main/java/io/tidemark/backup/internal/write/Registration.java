@@ -48,7 +48,7 @@ final class Registration {
 
     /** Reads the origin, and puts back what has gone. Only a missing entry fails the round. */
     void beforeCut() {
-        store.register(clusterId, false);
+        store.register(clusterId);
         final long nowMs = wallClock.getAsLong();
         final boolean isDue = Math.abs(nowMs - refreshedMs) >= REFRESH_MS;
         try {
@@ -60,7 +60,6 @@ final class Registration {
             refreshedMs = nowMs;
             try {
                 store.refresh(clusterId);
-                warnOfSuccessors();
             } catch (BackupException e) {
                 LOG.debug("the list of clusters cannot be refreshed: location={}", store.location(), e);
             }
@@ -100,24 +99,6 @@ final class Registration {
             }
         } catch (IOException e) {
             warn(e);
-        }
-    }
-
-    private void warnOfSuccessors() {
-        for (String other : store.listing().origins()) {
-            final Origin theirs = origins.readOrNull(other);
-            if (theirs != null && theirs.since() != null && theirs.names(clusterId) && store.hasJournal(other)) {
-                LOG.warn(
-                        "the backup has forked, because this cluster was restored into another that also has a backup"
-                                + " here: location={}, cluster={}, other={}, since={}; each may have records that the"
-                                + " other lacks, and a restore into a new cluster needs --cluster until you delete"
-                                + " the directory of one",
-                        store.location(),
-                        clusterId,
-                        other,
-                        Instant.ofEpochMilli(theirs.since().timeMs()));
-                return;
-            }
         }
     }
 

@@ -39,19 +39,24 @@ public final class Writer implements AutoCloseable {
     private long expiredMs;
 
     private Writer(
-            Client client, BackupStore store, String clusterId, WriterSettings settings, Journal journal, Point point) {
+            Client client, BackupStore store, Comparison comparison, WriterSettings settings, Journal journal, Point point) {
         this.store = store;
-        this.clusterId = clusterId;
+        this.clusterId = comparison.own().id();
         this.settings = settings;
         this.journal = journal;
         this.point = point;
-        this.rounds = new BackupRounds(client, journal, point, settings);
+        this.rounds = new BackupRounds(client, journal, point, settings, comparison);
         this.registration = new Registration(store, clusterId, settings::nowMs);
     }
 
-    /** Fences the previous writer, and continues from the last point that can be read. */
+    /**
+     * Fences the previous writer, and continues from the last point that can be read.
+     *
+     * @throws Comparison.OlderState here or in a round, after which the writer must be closed
+     */
     public static Writer takeOver(Client client, BackupStore store, String clusterId, WriterSettings settings)
             throws InterruptedException {
+        final Comparison comparison = new Comparison(store, clusterId, settings);
         final Journal journal = Journal.open(store, clusterId, settings);
         try {
             // The lease must reach the store before any long work.
@@ -63,11 +68,8 @@ public final class Writer implements AutoCloseable {
                     journal.deleteBefore(journal.endOffset());
                 }
                 final Point point = last == null ? new Point(settings.nowMs()) : last;
-                if (!point.hasAddition()) {
-                    StoredBatches.addTo(point, reader);
-                }
                 point.continueAt(journal.endOffset(), settings);
-                return new Writer(client, store, clusterId, settings, journal, point);
+                return new Writer(client, store, comparison, settings, journal, point);
             }
         } catch (InterruptedException | RuntimeException | Error e) {
             journal.close();
@@ -81,7 +83,7 @@ public final class Writer implements AutoCloseable {
         final long startUptimeMs = settings.clock().uptimeMs();
         try (BackupStore store = BackupStore.open(settings.location())) {
             final String clusterId = client.admin().describeCluster().clusterId();
-            store.register(clusterId, true);
+            store.register(clusterId);
             try (Writer writer = takeOver(client, store, clusterId, besideWriter(store, clusterId, settings))) {
                 if (settings.copiesAgain()) {
                     writer.copyAgain();
@@ -90,6 +92,8 @@ public final class Writer implements AutoCloseable {
             }
         } catch (StorageException e) {
             throw StoreErrors.explained(e, settings);
+        } catch (Comparison.OlderState e) {
+            throw e.forUser();
         }
     }
 
@@ -135,7 +139,7 @@ public final class Writer implements AutoCloseable {
     }
 
     void copyAgain() {
-        rounds.copyAgain();
+        rounds.planRenewals(journal.endOffset());
     }
 
     /** Copies until about a {@link System#nanoTime} at most, and uploads a point. */

@@ -46,6 +46,14 @@ final class WriterReports {
         warn("the backup has failed, and tries again");
     }
 
+    /** The warning about an outage that came before does not delay this one. */
+    void onRefusal(@Nullable String cause) {
+        final String former = problem;
+        note(cause);
+        hasWarned &= problem.equals(former);
+        warn("the backup makes no restore points");
+    }
+
     /** The warning about the outage that came before does not delay this one. */
     void onOtherCluster(Throwable failure) {
         note(failure.getMessage() + "; if that cluster has replaced this one, it has no backup until you start one"

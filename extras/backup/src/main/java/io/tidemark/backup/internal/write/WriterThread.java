@@ -1,5 +1,6 @@
 package io.tidemark.backup.internal.write;
 
+import java.util.Optional;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.internal.Leaders;
@@ -64,14 +65,16 @@ public final class WriterThread {
     /** Whether the last look at the store has found the lease of another instance. */
     private volatile boolean isStandby;
 
+    private volatile @Nullable String refusal;
     private volatile boolean hasLastPoint;
     /** Guarded by this. */
     private boolean isCleaningUp;
 
-    private boolean hasSeenStore;
     private boolean mustTakeOver;
     private boolean mustCopyAgain;
     private long retryNs = RETRY_NS_MIN;
+    /** The time of the last point that a look at the store has found. */
+    private long seenPointMs;
     /** When the current writer took over, or made its last point. */
     private long progressNs;
 
@@ -110,6 +113,10 @@ public final class WriterThread {
 
     public boolean isWriter() {
         return writer != null;
+    }
+
+    public Optional<String> refusal() {
+        return Optional.ofNullable(refusal);
     }
 
     /** See {@code Backup.flush}. Thread-safe. */
@@ -169,7 +176,7 @@ public final class WriterThread {
     private void makeLastPoint() throws InterruptedException {
         for (long pauseNs = PAUSE_NS_MIN; !hasLastPoint && !closing.isPast(Limit.COPY); pauseNs *= 2) {
             var unused = attempt();
-            if (hasLastPoint || isStandby || pauseNs >= closing.leftNs(Limit.COPY)) {
+            if (hasLastPoint || isStandby || refusal != null || pauseNs >= closing.leftNs(Limit.COPY)) {
                 return;
             }
             TimeUnit.NANOSECONDS.sleep(pauseNs);
@@ -193,6 +200,11 @@ public final class WriterThread {
             reports.note("another writer has taken the backup over");
             closeWriter();
             return System.nanoTime() + intervalNs;
+        } catch (Comparison.OlderState e) {
+            refusal = e.getMessage();
+            reports.onRefusal(e.getMessage());
+            closeWriter();
+            return nextNs;
         } catch (RuntimeException | Error e) {
             if (!mustStop()) {
                 onFailure(e);
@@ -215,6 +227,7 @@ public final class WriterThread {
         final BackupDescription description = current.round(nextNs);
         final long pointNs = System.nanoTime();
         progressNs = pointNs;
+        refusal = null;
         age.countFrom(current.ageFromMs());
         reports.onPoint(description);
         flushes.onPoint(served, description);
@@ -229,12 +242,14 @@ public final class WriterThread {
     /** Returns null if the lease of another instance prevents it. */
     private @Nullable Writer takeOver(boolean disregardsLease) throws InterruptedException {
         final String clusterId = client.admin().describeCluster().clusterId();
-        store.register(clusterId, !hasSeenStore);
-        hasSeenStore = true;
+        store.register(clusterId);
         if (store.hasJournal(clusterId)) {
             try (JournalReader reader = new JournalReader(store, clusterId)) {
                 final Point last = reader.last(true);
                 if (last != null) {
+                    // Another instance has found the cluster in order.
+                    refusal = last.timeMs() == seenPointMs ? refusal : null;
+                    seenPointMs = last.timeMs();
                     age.countFrom(last.ageFromMs());
                 }
                 if (lease.isLeased(reader.summary()) && !disregardsLease) {

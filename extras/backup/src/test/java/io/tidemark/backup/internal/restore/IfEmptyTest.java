@@ -1,5 +1,9 @@
 package io.tidemark.backup.internal.restore;
 
+import static io.tidemark.testing.TestDeadline.await;
+import io.tidemark.client.NewTopic;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import static io.tidemark.backup.internal.Store.round;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -79,6 +83,7 @@ class IfEmptyTest extends OneBroker {
 
     @Test
     void shouldNeedNoStoreOnceATopicHasHadARecord() throws IOException {
+        Files.delete(store.directory);
         Files.writeString(store.directory, "a file, which cannot be listed");
         assertStartFails("cannot be read");
 
@@ -117,6 +122,32 @@ class IfEmptyTest extends OneBroker {
         assertWarned("has no backup", "has no records", "point=" + first, "point=" + second);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldFsyncAReplicatedTopicWhileItLoads(boolean exists) throws InterruptedException {
+        final NewTopic events = NewTopic.builder("events")
+                .partitions(1)
+                .durability(NewTopic.Durability.REPLICATED)
+                .build();
+        cluster.admin().createTopic(events);
+        cluster.fillLarge("events", "a", 15);
+        backUp();
+        loseVolume();
+        if (exists) {
+            cluster.admin().createTopic(events);
+        }
+
+        interrupt(store.restore().ifEmpty());
+        awaitDurability(NewTopic.Durability.FSYNCED);
+        startService();
+
+        awaitDurability(NewTopic.Durability.REPLICATED);
+    }
+
+    private void awaitDurability(NewTopic.Durability expected) {
+        await("the durability " + expected, () -> cluster.admin().describeTopic("events").partitions().get(0).durability() == expected);
+    }
+
     @Test
     void shouldContinueOnlyItsOwnUnfinishedRestore() throws InterruptedException {
         cluster.fillLarge("orders", "a", 30);
@@ -149,7 +180,7 @@ class IfEmptyTest extends OneBroker {
 
         loseVolume();
         assertEquals(List.of(), startService().topics());
-        assertWarned("count as deleted", "was restored", "has no records");
+        assertWarned("was restored", "has no records");
     }
 
     @Test

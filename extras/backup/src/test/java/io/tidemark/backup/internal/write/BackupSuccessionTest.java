@@ -292,8 +292,7 @@ class BackupSuccessionTest extends OneBroker {
         final String offer = "--cluster " + idOf(third);
         assertRejected(store.restore(), target, offer);
         final List<BackupStatus> statuses = BackupStatus.read(store.location);
-        assertHas(statuses.get(0), "clusterId=" + idOf(third), "problems=[]");
-        assertHas(statuses.stream().map(BackupStatus::problems).toList(), offer);
+        assertHas(statuses.get(0), "clusterId=" + idOf(third), "a restore would fail", offer);
     }
 
     @Test
@@ -353,34 +352,34 @@ class BackupSuccessionTest extends OneBroker {
     }
 
     @Test
-    void shouldChangeNoChoiceByADrillOrAFork() throws InterruptedException {
+    void shouldChangeNoChoiceByADrillAndFailTheCheckOfAFork() throws InterruptedException {
         final Cluster staging = restored();
         final Cluster target = empty();
         assertEquals(first.clusterId(), choiceFor(target));
         assertEquals(1, BackupStatus.read(store.location).size());
 
-        backUp(staging);
-        assertEquals(first.clusterId(), choiceFor(cluster));
-        try (LoggedWarnings warnings = new LoggedWarnings(Registration.class)) {
-            try (Writer living = store.writer(cluster)) {
-                assertRejected(store.restore(), target, "still has its lease", "choose one with --cluster");
-                round(living);
-            }
-            assertHas(warnings.lines, "forked", "other=" + idOf(staging));
+        try (Writer living = store.writer(cluster)) {
+            backUp(staging);
+            cluster.fill("orders", "c", 1);
+            round(living);
         }
 
-        assertRejected(store.restore(), target, "has made later points", "choose one with --cluster");
+        assertRejected(store.restore(), target, "has forked", "choose one with --cluster");
         assertEquals(first.clusterId(), choiceFor(cluster));
         assertEquals(idOf(staging), choiceFor(staging));
         assertEquals(
                 first.clusterId(),
                 store.restore().until(first.lastPoint()).plan(target.client()).clusterId());
         final List<BackupStatus> statuses = BackupStatus.read(store.location);
-        assertEquals(2, statuses.size());
-        for (BackupStatus status : statuses) {
-            assertEquals(List.of(), status.problems());
-            assertHas(status.notes(), "forked");
+        assertHas(statuses.get(0).problems(), "a restore would fail", "tidemark backup choose");
+        statuses.forEach(status -> assertHas(status.notes(), "forked"));
+
+        for (Cluster chosen : List.of(staging, cluster, staging)) {
+            Backup.choose(store.location, idOf(chosen));
+            assertEquals(idOf(chosen), choiceFor(target));
+            assertHas(BackupStatus.read(store.location).get(0), "clusterId=" + idOf(chosen), "problems=[]");
         }
+        assertHas(assertThrows(BackupException.class, () -> backUp(cluster)), idOf(staging) + " has them");
     }
 
     private static void damage(BackupDescription backup, String what) throws IOException {
@@ -452,8 +451,7 @@ class BackupSuccessionTest extends OneBroker {
 
         Files.delete(originOf(newest.clusterId()));
         final List<BackupStatus> statuses = BackupStatus.read(store.location);
-        // A check judges the first, and passes as in release 0.8.
-        assertHas(statuses.get(0), "clusterId=" + newest.clusterId(), "problems=[]");
+        assertHas(statuses.get(0), "clusterId=" + newest.clusterId(), "a restore would fail");
         assertHas(statuses.get(1).problems(), advice);
 
         damage(newest, "missing manifest");

@@ -26,14 +26,14 @@ import org.junit.jupiter.api.io.TempDir;
 class OriginsTest {
     private static final Origin ORIGIN = new Origin(
             3_000,
-            new Origin.Source("p", 6, 1_500),
-            List.of(new Origin.Ancestor("p", 7, 2_000, 2_100), new Origin.Ancestor("o", 3, 1_000, 0)),
-            List.of(new Origin.Ancestor("d", -1, 0, 0)),
+            new Origin.Source("p", 6, 1_500, 77),
+            List.of(new Origin.Ancestor("p", 7, 2_000), new Origin.Ancestor("o", 3, 1_000)),
+            List.of(new Origin.Ancestor("d", -1, 0)),
             new Origin.Since(5, 4_000));
     private static final String BODY = """
             restored 3000
-            source p 6 1500
-            ancestor p 7 2000 2100
+            source p 6 1500 77
+            ancestor p 7 2000 0
             ancestor o 3 1000 0
             passed d -1 0 0
             since 5 4000

@@ -1,5 +1,7 @@
 package io.tidemark.backup.internal.write;
 
+import io.tidemark.backup.Backup;
+import io.tidemark.backup.BackupException;
 import static io.tidemark.backup.internal.Store.renew;
 import static io.tidemark.backup.internal.Store.round;
 import static io.tidemark.testing.TestDeadline.await;
@@ -105,28 +107,34 @@ class TwoHistoriesTest extends OneBroker {
                 .count();
     }
 
+    /** Returns the point that follows the operator's choice. */
+    private BackupDescription chooseAndBackUp() throws InterruptedException {
+        Backup.choose(store.location, store.describe().clusterId());
+        final BackupDescription mended = store.backup().runOnce(client);
+        assertEquals(List.of(), mended.behind());
+        return mended;
+    }
+
     @Test
-    void shouldCopyAgainIfAnIdleLogHasTheSameEndWhileTheWriterRuns() throws IOException, InterruptedException {
+    void shouldMakeNoPointIfAnIdleLogHasTheSameEndWhileTheWriterRuns() throws IOException, InterruptedException {
         startAndCopy();
+        final BackupDescription earlier;
         try (Writer writer = store.writer(client)) {
-            final BackupDescription earlier = round(writer);
+            earlier = round(writer);
             returnToCopy();
             send("kept", 3);
 
-            final BackupDescription noticed = round(writer);
-            assertTrue(noticed.behind().get(0).reason().contains("other records"), noticed::toString);
-            assertTrue(renew(writer));
-            final BackupDescription mended = round(writer);
-
-            assertEquals(List.of(), mended.behind());
-            assertEquals(3, restored(mended, "kept"));
-            assertEquals(3, restored(earlier, "undone"));
+            assertThrows(Comparison.OlderState.class, () -> round(writer));
         }
+        assertEquals(earlier.lastPoint(), store.describe().lastPoint());
+
+        assertEquals(3, restored(chooseAndBackUp(), "kept"));
+        assertEquals(3, restored(earlier, "undone"));
     }
 
     @Test
     @Tag("long")
-    void shouldCopyAgainIfTheEpochIsLowerWhileTheWriterRuns() throws IOException, InterruptedException {
+    void shouldMakeNoPointIfTheEpochIsLowerWhileTheWriterRuns() throws IOException, InterruptedException {
         startAndCopy();
         for (int restart = 0; restart < 2; restart++) {
             broker.close();
@@ -138,13 +146,10 @@ class TwoHistoriesTest extends OneBroker {
             returnToCopy();
             send("kept", 5);
 
-            round(writer);
-            renew(writer);
-            final BackupDescription mended = round(writer);
-
-            assertEquals(List.of(), mended.behind());
-            assertEquals(5, restored(mended, "kept"));
+            assertThrows(Comparison.OlderState.class, () -> round(writer));
         }
+
+        assertEquals(5, restored(chooseAndBackUp(), "kept"));
     }
 
     @Test
@@ -167,40 +172,17 @@ class TwoHistoriesTest extends OneBroker {
     }
 
     @Test
-    void shouldCopyAgainIfTheLogIsLongerAndLacksAPartition() throws IOException, InterruptedException {
+    void shouldMakeNoPointIfTheLogIsLongerAndLacksAPartition() throws IOException, InterruptedException {
         startAndCopy();
         client.admin().addPartitions("events", 2);
         final BackupDescription earlier = store.backup().runOnce(client);
         returnToCopy();
         send("kept", 5);
 
-        try (LoggedWarnings warnings = new LoggedWarnings(BackupRounds.class)) {
-            final BackupDescription mended = store.backup().runOnce(client);
+        assertThrows(BackupException.class, () -> store.backup().runOnce(client));
 
-            assertEquals(List.of(), mended.behind());
-            assertEquals(5, restored(mended, "kept"));
-            assertEquals(3, restored(earlier, "undone"));
-            assertEquals(1, warnings.lines.size());
-            assertTrue(warnings.lines.get(0).contains("copied data directories"), warnings.lines::toString);
-        }
-    }
-
-    @Test
-    void shouldFindTheLastBatchesOfAPointThatHasNone() throws InterruptedException {
-        cluster.fill("orders", "a", 100);
-        final String clusterId = store.backup().runOnce(cluster.client()).clusterId();
-        try (BackupStore objects = BackupStore.open(store.location);
-                JournalReader reader = new JournalReader(objects, clusterId)) {
-            final Point point = reader.last(false);
-            final PartitionCopy copy = point.partitions().get(0).copy();
-            final LastBatch stored = copy.lastBatch();
-            copy.lastBatch(null);
-
-            StoredBatches.addTo(point, reader);
-
-            assertNotNull(stored);
-            assertEquals(stored, copy.lastBatch());
-        }
+        assertEquals(5, restored(chooseAndBackUp(), "kept"));
+        assertEquals(3, restored(earlier, "undone"));
     }
 
     @Test

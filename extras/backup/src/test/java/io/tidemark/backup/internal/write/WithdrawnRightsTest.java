@@ -1,5 +1,7 @@
 package io.tidemark.backup.internal.write;
 
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static io.tidemark.backup.internal.Store.round;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -104,6 +106,21 @@ class WithdrawnRightsTest extends OneBroker {
             assertEquals(List.of("audit", "billing", "shipping"), point.groups());
             assertEquals(1, warnings.lines.size());
             assertTrue(warnings.lines.get(0).contains("groups=[audit]"), warnings.lines::toString);
+        }
+    }
+
+    @Test
+    void shouldNotCountAnOldTopicAsCompleteBeforeItsCopy() throws InterruptedException {
+        allowed = name -> !name.equals("secrets");
+        try (Writer writer = store.writer(client)) {
+            assertNotNull(round(writer).completeUpTo());
+            allowed = name -> true;
+            writer.endCopiesWhen(() -> true);
+
+            assertNull(round(writer).completeUpTo());
+
+            writer.endCopiesWhen(() -> false);
+            assertNotNull(round(writer).completeUpTo());
         }
     }
 

@@ -42,7 +42,7 @@ class WrongClocksTest extends OneBroker {
     void register() {
         objects = BackupStore.open(store.location);
         clusterId = cluster.admin().describeCluster().clusterId();
-        objects.register(clusterId, true);
+        objects.register(clusterId);
     }
 
     @AfterEach

@@ -1,8 +1,5 @@
-package io.tidemark.backup.internal.restore;
+package io.tidemark.backup.internal.store;
 
-import io.tidemark.backup.internal.store.PartitionBackup;
-import io.tidemark.backup.internal.store.Point;
-import io.tidemark.backup.internal.store.TopicBackup;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -14,20 +11,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param restored null if it can no longer be read. Then every record counts as new, and no topic as whole
  */
-record Baseline(@Nullable Point restored) {
-    @Nullable
-    TopicBackup topic(String name) {
+public record Baseline(@Nullable Point restored) {
+    public @Nullable TopicBackup topic(String name) {
         return restored == null ? null : restored.topic(name);
     }
 
     /** Returns whether a point has records of those topics that the restore has not brought. */
-    boolean isExceededBy(Point point, Predicate<String> names) {
+    public boolean isExceededBy(Point point, Predicate<String> names) {
         return point.topics().stream().anyMatch(own -> names.test(own.name()) && exceeds(own, topic(own.name())))
                 || point.deleted().stream().anyMatch(own -> names.test(own.name()) && own.extent() > extentOf(own));
     }
 
     /** Returns whether a point has all that the restore has brought, apart from topics that were deleted later. */
-    boolean isContainedIn(Point point) {
+    public boolean isContainedIn(Point point) {
         return restored != null
                 && restored.topics().stream()
                         .map(TopicBackup::name)
@@ -36,7 +32,7 @@ record Baseline(@Nullable Point restored) {
                                         .anyMatch(own -> own.name().equals(name) && own.extent() >= extentOf(own)));
     }
 
-    boolean isContainedIn(Point point, String name) {
+    public boolean isContainedIn(Point point, String name) {
         final TopicBackup own = point.topic(name);
         final TopicBackup former = topic(name);
         return restored != null && own != null && !own.wasBeingRestored() && (former == null || !exceeds(former, own));
