@@ -32,7 +32,7 @@ public final class Store implements AutoCloseable {
     private final AtomicLong aheadMs = new AtomicLong();
     private Runnable beforeCopy = () -> {};
 
-    Store(Path root) {
+    public Store(Path root) {
         this(root, root.resolve("backup").toString());
     }
 

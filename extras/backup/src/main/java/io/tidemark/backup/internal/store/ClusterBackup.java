@@ -78,14 +78,6 @@ public final class ClusterBackup {
                 .toList();
     }
 
-    /** Returns the last point of a backup whose records this cluster has got or given up, or null. */
-    Origin.@Nullable Ancestor seen(String clusterId) {
-        return Stream.concat(passedOver().stream(), ancestors().stream())
-                .filter(each -> each.clusterId().equals(clusterId))
-                .max(Comparator.comparingLong(Origin.Ancestor::lastPoint))
-                .orElse(null);
-    }
-
     /** Returns whether an operator has given up what only a point of this cluster's own backup has. */
     public boolean hasGivenUp(Point point) {
         return consent.givenUp().contains(new Origin.Ancestor(id, point.offset(), point.timeMs()));

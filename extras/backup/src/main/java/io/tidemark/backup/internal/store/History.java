@@ -106,7 +106,7 @@ public final class History {
     private boolean lacks(ClusterBackup cluster, ClusterBackup backup) {
         ClusterBackup other = backup;
         for (int steps = 0; other != null && steps <= ids.size(); steps++) {
-            final Origin.Ancestor seen = cluster.seen(other.id());
+            final Origin.Ancestor seen = lastSeen(cluster, other.id());
             if (other.id().equals(cluster.id()) || (seen != null && !hasGrown(other, seen))) {
                 return false;
             }
@@ -119,13 +119,31 @@ public final class History {
                 return origin != null || other.hasFinishedRecords();
             }
             final Origin.Source source = origin.source();
-            final Origin.Ancestor ofSource = cluster.seen(source.clusterId());
+            final Origin.Ancestor ofSource = lastSeen(cluster, source.clusterId());
             if (source.clusterId().equals(cluster.id()) || (ofSource != null && ofSource.lastPoint() >= source.point())) {
                 return false;
             }
             other = find(source.clusterId());
         }
         return true;
+    }
+
+    /** Returns the last point of a backup whose records a cluster has got or given up, or null. */
+    private Origin.@Nullable Ancestor lastSeen(ClusterBackup cluster, String id) {
+        return Stream.concat(givenUpFor(cluster), cluster.ancestors().stream())
+                .filter(each -> each.clusterId().equals(id))
+                .max(Comparator.comparingLong(Origin.Ancestor::lastPoint))
+                .orElse(null);
+    }
+
+    /** Of two clusters that were each given up for the other, the later decision holds. */
+    private Stream<Origin.Ancestor> givenUpFor(ClusterBackup cluster) {
+        return cluster.passedOver().stream().filter(each -> {
+            final ClusterBackup other = find(each.clusterId());
+            return other == null
+                    || other.decidedMs() <= cluster.decidedMs()
+                    || other.passedOver().stream().noneMatch(seen -> seen.clusterId().equals(cluster.id()));
+        });
     }
 
     private boolean hasGrown(ClusterBackup cluster, Origin.Ancestor seen) {
@@ -209,9 +227,8 @@ public final class History {
 
     /** Returns the ids of the backups that were given up for a cluster, unless they have continued or were chosen. */
     public List<String> passedOverBy(ClusterBackup cluster) {
-        return ended(cluster.passedOver()).stream()
+        return ended(givenUpFor(cluster).toList()).stream()
                 .filter(id -> ids.contains(id) && !id.equals(cluster.id()))
-                .filter(id -> get(id).decidedMs() <= cluster.decidedMs() || !ended(get(id).passedOver()).contains(cluster.id()))
                 .distinct()
                 .toList();
     }

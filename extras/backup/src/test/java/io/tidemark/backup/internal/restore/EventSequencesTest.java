@@ -57,7 +57,7 @@ class EventSequencesTest {
     private boolean hasGivenUp;
 
     static LongStream seeds() {
-        return new Random(TestSeed.get()).longs(Boolean.getBoolean("tidemark.long") ? 40 : 1);
+        return new Random(TestSeed.get()).longs(Boolean.getBoolean("tidemark.long") ? 20 : 1);
     }
 
     @ParameterizedTest

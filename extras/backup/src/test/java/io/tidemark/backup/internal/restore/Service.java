@@ -60,7 +60,7 @@ final class Service implements AutoCloseable {
                 .brokerId(1)
                 .dataDirectory(volume)
                 .coordination("local:")
-                .segmentBytes(1 << 16)
+                .segmentBytes(1 << 20)
                 .lanes(1)
                 .build());
         client = broker.client();
