@@ -1,5 +1,6 @@
 package io.tidemark.jmh;
 
+import java.nio.file.Files;
 import io.tidemark.backup.Backup;
 import io.tidemark.backup.Restore;
 import io.tidemark.client.Client;
@@ -74,9 +75,9 @@ public class BackupBenchmark {
 
     /** Takes each figure once. */
     @Benchmark
-    public void roundTrip(Figures figures) throws InterruptedException {
+    public void roundTrip(Figures figures) throws InterruptedException, IOException {
         Client client = cluster.client();
-        String location = directory.path().resolve("backup").toString();
+        String location = Files.createDirectories(directory.path().resolve("backup")).toString();
         long records = MEGABYTES * 1_000_000L / valueBytes;
 
         long startNs = System.nanoTime();

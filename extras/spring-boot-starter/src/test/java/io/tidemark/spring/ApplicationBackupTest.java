@@ -1,5 +1,6 @@
 package io.tidemark.spring;
 
+import org.junit.jupiter.api.BeforeEach;
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -54,6 +55,11 @@ import org.springframework.test.context.support.TestPropertySourceUtils;
 final class ApplicationBackupTest {
     @TempDir
     Path directory;
+
+    @BeforeEach
+    void createLocation() throws IOException {
+        Files.createDirectories(directory.resolve("backup"));
+    }
 
     private String location() {
         return directory.resolve("backup").toString();
@@ -154,10 +160,10 @@ final class ApplicationBackupTest {
     }
 
     @Test
-    void shouldLetABeanOfTheApplicationReplaceTheBackupAndGetItsMeters() {
+    void shouldLetABeanOfTheApplicationReplaceTheBackupAndGetItsMeters() throws IOException {
         runner("data")
                 .withUserConfiguration(OwnBackup.class)
-                .withPropertyValues("own=" + directory.resolve("own"))
+                .withPropertyValues("own=" + Files.createDirectory(directory.resolve("own")))
                 .run(context -> {
                     context.getBean(Backup.class).flush(DEADLINE);
 
@@ -169,12 +175,12 @@ final class ApplicationBackupTest {
                                     .value());
                 });
 
-        assertFalse(Files.exists(Path.of(location())));
+        assertFalse(Files.exists(Path.of(location(), "clusters")));
     }
 
     @Test
     void shouldStayHealthyAndReadyUntilTheStoreReturns() throws IOException {
-        Path obstacle = Files.createFile(Path.of(location()));
+        Files.delete(Path.of(location()));
 
         runner("data").run(context -> {
             AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
@@ -190,7 +196,7 @@ final class ApplicationBackupTest {
             assertTrue(
                     meters(context).get("tidemark.backup.age.seconds").gauge().value() >= 1);
 
-            Files.delete(obstacle);
+            Files.createDirectory(Path.of(location()));
             assertEquals(
                     List.of("orders"),
                     context.getBean(Backup.class).flush(DEADLINE).topics());

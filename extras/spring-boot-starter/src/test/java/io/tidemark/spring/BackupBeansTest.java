@@ -1,5 +1,8 @@
 package io.tidemark.spring;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import org.junit.jupiter.api.BeforeEach;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -56,6 +59,11 @@ final class BackupBeansTest {
                     .run();
             return client;
         }
+    }
+
+    @BeforeEach
+    void createLocation() throws IOException {
+        Files.createDirectories(directory.resolve("backup"));
     }
 
     private String location() {

@@ -1,5 +1,6 @@
 package io.tidemark.spring;
 
+import java.nio.file.Files;
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -44,6 +45,11 @@ final class ClientsDuringRestoreTest {
     Path directory;
 
     private int port;
+
+    @BeforeEach
+    void createLocation() throws IOException {
+        Files.createDirectories(directory.resolve("backup"));
+    }
 
     private record BeforeRestore(Consumer<Broker> action) implements BeanPostProcessor {
         @Override

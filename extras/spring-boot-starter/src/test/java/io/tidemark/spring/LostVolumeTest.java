@@ -57,6 +57,11 @@ final class LostVolumeTest {
     private Path log;
 
     @BeforeEach
+    void createLocation() throws IOException {
+        Files.createDirectories(directory.resolve("backup"));
+    }
+
+    @BeforeEach
     void chooseDirectories() {
         volume = directory.resolve("volume");
         location = directory.resolve("backup").toString();

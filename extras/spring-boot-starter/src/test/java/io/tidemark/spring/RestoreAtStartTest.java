@@ -1,5 +1,7 @@
 package io.tidemark.spring;
 
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -105,6 +107,11 @@ final class RestoreAtStartTest {
     }
 
     @BeforeEach
+    void createLocation() throws IOException {
+        Files.createDirectories(directory.resolve("backup"));
+    }
+
+    @BeforeEach
     void recordWarnings() {
         appender.start();
         logger.setLevel(Level.WARN);
@@ -165,12 +172,16 @@ final class RestoreAtStartTest {
     }
 
     private void assertStartFails(String volume, String cause) {
+        assertStartFails(volume, cause, "tidemark backup restore");
+    }
+
+    private void assertStartFails(String volume, String cause, String remedy) {
         service(volume).run(context -> {
             assertNotNull(context.getStartupFailure());
             FailureAnalysis analysis = new StartFailureAnalyzer().analyze(context.getStartupFailure());
             assertNotNull(analysis, context.getStartupFailure()::toString);
             assertTrue(analysis.getDescription().contains(cause), analysis::getDescription);
-            assertTrue(analysis.getDescription().contains("tidemark backup restore"), analysis::getDescription);
+            assertTrue(analysis.getDescription().contains(remedy), analysis::getDescription);
         });
     }
 
@@ -242,18 +253,36 @@ final class RestoreAtStartTest {
     }
 
     @Test
-    void shouldStartWithItsOwnRecordsIfAnOldVolumeReturns() {
+    void shouldNotStartOnAnOldVolume() {
         service("old").run(context -> bill(context, "pears"));
         service("new").run(context -> bill(context, "plums"));
 
-        service("old").run(context -> {
-            assertEquals(List.of("figs"), bill(context, "figs"));
-            context.getBean(Backup.class).flush(DEADLINE);
-        });
+        assertStartFails("old", "lacks records that its backup has", "tidemark backup choose");
 
-        assertTrue(warnings.toString().contains("the backup has forked"), warnings::toString);
-        assertEquals(2, Backup.describe(location().toString()).size());
-        assertStartFails("third", "--cluster");
+        service("third").run(context -> assertEquals(List.of("figs"), bill(context, "figs")));
+    }
+
+    @Test
+    void shouldReportAnOldVolumeInItsHealthWhenTheLocationReturns() throws IOException {
+        service("old").run(context -> bill(context, "pears"));
+        service("new").run(context -> bill(context, "plums"));
+        Path away = Files.move(location(), directory.resolve("away"));
+
+        service("old")
+                .withConfiguration(AutoConfigurations.of(TidemarkActuatorAutoConfiguration.class))
+                .withPropertyValues("tidemark.backup.interval=100ms")
+                .run(context -> {
+                    HealthIndicator indicator = context.getBean(HealthIndicator.class);
+                    assertEquals(List.of("figs"), bill(context, "figs"));
+                    assertEquals(Status.UP, indicator.health().getStatus());
+
+                    Files.move(away, location());
+                    await("the report", () -> indicator.health().getDetails().containsKey("backup"));
+                    assertEquals(Status.OUT_OF_SERVICE, indicator.health().getStatus());
+
+                    Backup.choose(location().toString(), context.getBean(Client.class).admin().describeCluster().clusterId());
+                    await("the recovery", () -> indicator.health().getStatus().equals(Status.UP));
+                });
     }
 
     @Test

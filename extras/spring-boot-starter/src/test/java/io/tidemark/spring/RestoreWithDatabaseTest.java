@@ -1,5 +1,7 @@
 package io.tidemark.spring;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import static io.tidemark.spring.DatabaseApplication.MANAGER;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -28,10 +30,10 @@ final class RestoreWithDatabaseTest extends DatabaseCase {
     }
 
     @Test
-    void shouldReportTheRowsThatWaitForTheLostCluster() {
+    void shouldReportTheRowsThatWaitForTheLostCluster() throws IOException {
         String[] settings = {
             "--tidemark.outbox.name=restored",
-            "--tidemark.backup.location=" + directory.resolve("backup"),
+            "--tidemark.backup.location=" + Files.createDirectories(directory.resolve("backup")),
             "--tidemark.backup.restore-if-empty=true"
         };
         try (var lost = run(List.of(), settings)) {

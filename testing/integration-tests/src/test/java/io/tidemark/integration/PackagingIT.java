@@ -144,7 +144,7 @@ final class PackagingIT {
                 host + jdk,
                 "-Xmx128m",
                 "-Dtidemark.data-directory=" + directory.resolve(host + jdk),
-                "-Dtidemark.backup.location=" + directory.resolve("backup-" + host + jdk),
+                "-Dtidemark.backup.location=" + Files.createDirectories(directory.resolve("backup-" + host + jdk)),
                 "-Dtidemark.backup.restore-if-empty=true",
                 "-jar",
                 HOSTS + "/spring-boot/" + host + "/target/host.jar");
@@ -259,6 +259,7 @@ final class PackagingIT {
                             client.producer().send("orders", null, new byte[1]).get();
                             client.producer().send("orders", null, new byte[1]).get();
                             client.admin().deleteRecords("orders", 0, 1);
+                            new java.io.File("backup").mkdir();
                             Backup.builder("backup").runOnce(client);
                             var problems = Backup.verify("backup", (done, total) -> {}).get(0).problems();
                             var result = Restore.builder("backup").topic("orders", "copy").plan(client).run();

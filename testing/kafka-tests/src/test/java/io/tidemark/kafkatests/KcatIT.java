@@ -94,7 +94,7 @@ class KcatIT {
 
     @Test
     void readsARestoredCompactedTopicToItsEnd() throws Exception {
-        RestoredTopic topic = RestoredTopic.create(CLUSTER, directory.resolve("backup"));
+        RestoredTopic topic = RestoredTopic.create(CLUSTER, Files.createDirectories(directory.resolve("backup")));
         for (String options : RestoredTopic.READS) {
             Result read = kcat(
                     CLUSTER,

@@ -32,7 +32,8 @@ final class BackupChecksTest {
     private BackupDescription first;
 
     @BeforeEach
-    void backUpFirst() throws InterruptedException {
+    void backUpFirst() throws InterruptedException, IOException {
+        Files.createDirectory(directory.resolve("backup"));
         startCluster();
         broker.client().admin().createTopic("orders", 1, 1);
         first = sendAndBackUp("orders");
@@ -98,6 +99,20 @@ final class BackupChecksTest {
         assertRun(1, "verify", offer);
         assertRun(1, "restore --topic orders --as other", offer);
         assertRun(0, "restore --topic orders --as other --accept-loss", "later ones may be lost", "wrote 2 records");
+    }
+
+    @Test
+    void shouldFailTheCheckUntilOneOfTwoClustersIsChosen() throws Exception {
+        broker.close();
+        startCluster();
+        broker.client().admin().createTopic("orders", 1, 1);
+        String second = sendAndBackUp("orders").clusterId();
+        assertRun(1, "describe --check 1h", "a restore would fail", "tidemark backup choose");
+        assertRun(0, "describe --check 1h --cluster " + second);
+
+        assertRun(0, "choose --json --cluster " + second, "{\"chosen\":\"" + second);
+
+        assertRun(0, "describe --check 1h", "has passed over the backups of [" + first.clusterId());
     }
 
     // Scripts that were written for release 0.8 know only the exit code and the field "damaged".

@@ -49,6 +49,11 @@ final class BackupCommandsTest {
     private Client client;
 
     @BeforeEach
+    void createLocation() throws IOException {
+        Files.createDirectories(directory.resolve("backup"));
+    }
+
+    @BeforeEach
     void start() {
         location = directory.resolve("backup");
         startCluster("first");
@@ -123,14 +128,15 @@ final class BackupCommandsTest {
         run(0, "run --once");
         String second = last().clusterId();
 
-        assertEquals(2, run(0, "describe --json --check 1h").outLines().size());
-        assertTrue(run(1, "describe --check 0s").err().contains("too far behind: cluster=" + second));
+        assertEquals(2, run(0, "describe --json").outLines().size());
         CommandRun chosen = run(1, "describe --check 0s --cluster " + first.substring(0, 8));
         assertTrue(chosen.err().contains("cluster=" + first), chosen.describe());
         assertFalse(chosen.out().contains(second), chosen.describe());
         assertTrue(run(1, "describe --cluster other").err().contains("no restore point of that cluster"));
         assertTrue(run(1, "restore --topic orders --as old").err().contains("--cluster"));
         assertOut(run(0, "restore --topic orders --as old --cluster " + first), "wrote 10 records");
+        run(0, "choose --cluster " + second);
+        assertTrue(run(1, "describe --check 0s").err().contains("too far behind: cluster=" + second));
     }
 
     @Test
@@ -162,6 +168,10 @@ final class BackupCommandsTest {
 
     @Test
     void shouldFailAtOnceIfTheLocationCannotBeWritten() throws IOException {
+        Files.delete(location);
+        assertTrue(run(1, "run --once").err().contains("directory does not exist"));
+        assertFalse(Files.exists(location));
+
         Files.writeString(location, "a file");
 
         assertTrue(run(1, "run").err().contains("the backup cannot be written"));

@@ -1,5 +1,6 @@
 package io.tidemark.tools.backup;
 
+import org.junit.jupiter.api.BeforeEach;
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static io.tidemark.testing.TestDeadline.await;
 import static io.tidemark.tools.backup.TransactionLoad.GROUP;
@@ -74,6 +75,11 @@ final class BackupKillsTest {
 
     private String location;
     private String addresses;
+
+    @BeforeEach
+    void createLocation() throws IOException {
+        Files.createDirectories(directory.resolve("backup"));
+    }
 
     /** What the old cluster had committed when it was destroyed. */
     private record History(List<Commit> commits, Set<Stored> output) {}

@@ -1,5 +1,7 @@
 package io.tidemark.tools.backup;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -43,6 +45,11 @@ final class BackupServiceTest {
     private Broker broker;
     private Client client;
     private ChildProcess service;
+
+    @BeforeEach
+    void createLocation() throws IOException {
+        Files.createDirectories(directory.resolve("backup"));
+    }
 
     @BeforeEach
     void start() {

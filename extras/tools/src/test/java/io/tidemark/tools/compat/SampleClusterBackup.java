@@ -60,6 +60,7 @@ final class SampleClusterBackup {
     private SampleClusterBackup() {}
 
     static void write(Path directory, Path scratch) throws IOException, InterruptedException {
+        Files.createDirectories(Path.of(location(directory)));
         try (Broker broker = SampleBroker.start(directory.resolve(SOURCE))) {
             Client client = broker.client();
             writeFirst(client);

@@ -24,6 +24,7 @@ final class SampleOrigins {
     private SampleOrigins() {}
 
     static void write(Path directory, Path scratch) throws IOException, InterruptedException {
+        Files.createDirectories(Path.of(SampleClusterBackup.location(directory)));
         String first = addCluster(directory, scratch, "first", null).clusterId();
         String second = addCluster(directory, scratch, "second", first).clusterId();
         BackupDescription damaged = addCluster(directory, scratch, "third", second);

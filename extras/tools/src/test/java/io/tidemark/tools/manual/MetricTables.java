@@ -1,5 +1,6 @@
 package io.tidemark.tools.manual;
 
+import java.nio.file.Files;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.backup.Backup;
@@ -58,7 +59,7 @@ final class MetricTables {
         try (Broker broker = Broker.start(config);
                 Replicated<String, String> host = new SampleAccount(directory.resolve("account.db")).start(broker);
                 Client client = broker.client();
-                Backup backup = Backup.builder(directory.resolve("backup").toString())
+                Backup backup = Backup.builder(Files.createDirectories(directory.resolve("backup")).toString())
                         .workDirectory(directory)
                         .start(client)) {
             assertEquals(new TreeSet<>(broker.counters().keySet()), counters, "declare counters first in MetricName");

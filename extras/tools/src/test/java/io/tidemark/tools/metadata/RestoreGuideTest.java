@@ -179,7 +179,7 @@ class RestoreGuideTest {
 
     private void follow(String heading) throws IOException {
         List<String> commands = BackupGuideTest.section("backup.md", heading)
-                .filter(line -> line.startsWith("tidemark ") || line.startsWith("kill "))
+                .filter(line -> line.startsWith("tidemark ") || line.startsWith("mkdir ") || line.startsWith("kill "))
                 .toList();
         assertFalse(commands.isEmpty(), heading);
         for (String command : commands) {
@@ -187,6 +187,8 @@ class RestoreGuideTest {
                 job = ChildProcess.start(new ChildProcess.Command(
                         "broker", Tidemark.class, List.of("-Xmx128m"), arguments(command), root.resolve("broker.log")));
                 job.awaitLine("ready broker=", Await.DEADLINE);
+            } else if (command.startsWith("mkdir ")) {
+                Files.createDirectories(Path.of(arguments(command).get(1)));
             } else if (command.startsWith("kill ")) {
                 job.terminate();
                 assertTrue(job.awaitEnd(Await.DEADLINE), job::tail);

@@ -103,18 +103,23 @@ final class Comparison {
      */
     private static List<String> undeclared(TopicBackup topic, List<PartitionBackup> doubted, ClusterCut cut, Leaders leaders) {
         final TopicLosses losses = TopicLosses.ask(leaders.context(), topic.name(), topic.id());
+        if (losses != null && losses.isDeleted()) {
+            // The ends may be those of a new topic of that name, which the next cut follows.
+            doubted.forEach(partition -> partition.markBehind("the topic was deleted"));
+            return List.of();
+        }
         final boolean isAlone = topic.brokers().size() <= 1 && leaders.context().agent().view().cluster().brokers().size() <= 1;
         final List<Integer> epochs = losses == null ? List.of() : losses.lossEpochs();
         final List<String> lacked = new ArrayList<>();
         for (PartitionBackup partition : doubted) {
             final int number = partition.name().partition();
             if (partition.hasLostRecords()) {
-                final boolean isDeclared = losses == null || losses.isDeleted()
+                final boolean isDeclared = losses == null
                         || (number < epochs.size() && epochs.get(number) > partition.copy().leaderEpoch());
                 if (isAlone || !isDeclared) {
                     lacked.add(partition.name().toString());
                 }
-            } else if (losses == null || losses.isDeleted() || number < epochs.size()) {
+            } else if (losses == null || number < epochs.size()) {
                 partition.markBehind("the cluster's list of topics has left the partition out");
             } else if (partition.copy().endOffset() > 0) {
                 lacked.add(partition.name().toString());

@@ -1,5 +1,6 @@
 package io.tidemark.backup.internal.restore;
 
+import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -217,6 +218,22 @@ class OlderStateTest {
             await("a point", () -> backup.refusal().isEmpty());
             assertEquals(service.id(), store.describe().clusterId());
         }
+    }
+
+    @Test
+    void shouldNotCreateALocationThatGoesWhileTheWriterRuns() throws InterruptedException, IOException {
+        try (Backup backup = store.backup().interval(Duration.ofMillis(100)).start(service.client())) {
+            backup.flush(DEADLINE);
+            final Path away = Files.move(store.directory, root.resolve("away"));
+            service.append("orders", "tuesday");
+
+            await("the end of the writer", () -> !backup.isWriter());
+            assertFalse(Files.exists(store.directory));
+
+            Files.move(away, store.directory);
+            backup.flush(DEADLINE);
+        }
+        assertRestores("monday", "tuesday");
     }
 
     @Test
