@@ -1,12 +1,12 @@
 package io.tidemark.jmh;
 
-import java.nio.file.Files;
 import io.tidemark.backup.Backup;
 import io.tidemark.backup.Restore;
 import io.tidemark.client.Client;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -77,7 +77,8 @@ public class BackupBenchmark {
     @Benchmark
     public void roundTrip(Figures figures) throws InterruptedException, IOException {
         Client client = cluster.client();
-        String location = Files.createDirectories(directory.path().resolve("backup")).toString();
+        String location =
+                Files.createDirectories(directory.path().resolve("backup")).toString();
         long records = MEGABYTES * 1_000_000L / valueBytes;
 
         long startNs = System.nanoTime();

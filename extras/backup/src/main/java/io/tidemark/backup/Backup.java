@@ -1,10 +1,9 @@
 package io.tidemark.backup;
 
-import io.tidemark.backup.internal.store.History;
-import java.util.Optional;
 import io.tidemark.backup.internal.restore.Survey;
 import io.tidemark.backup.internal.restore.Verifier;
 import io.tidemark.backup.internal.store.BackupStore;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.internal.store.WriterClock;
 import io.tidemark.backup.internal.store.WriterSettings;
 import io.tidemark.backup.internal.write.Writer;
@@ -18,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.tidemark.backup;
 
-import io.tidemark.backup.internal.write.StartCheck;
 import io.tidemark.backup.internal.restore.RestorePlan;
 import io.tidemark.backup.internal.restore.RestoreRequest;
 import io.tidemark.backup.internal.restore.RestoreRun;
 import io.tidemark.backup.internal.store.BackupStore;
+import io.tidemark.backup.internal.write.StartCheck;
 import io.tidemark.client.Client;
 import io.tidemark.log.RemoteLog;
 import io.tidemark.log.TopicPartition;
@@ -141,7 +141,8 @@ public final class Restore {
         if (request.isOnlyIfEmpty()) {
             final Backup.Builder backup = Backup.builder(request.location());
             // A service that takes only a part of the location may share it with others.
-            final boolean takesAll = request.targets().isEmpty() && request.cluster().isEmpty();
+            final boolean takesAll =
+                    request.targets().isEmpty() && request.cluster().isEmpty();
             StartCheck.run(client, (takesAll ? backup.exclusive() : backup).settings());
         }
     }
@@ -268,7 +269,8 @@ public final class Restore {
         public Restore plan(Client client) {
             final RestoreRequest request = new RestoreRequest(
                     location, Map.copyOf(targets), until, cluster, skipsGroups, acceptsLoss, isOnlyIfEmpty, isListOnly);
-            final Restore restore = new Restore(client, RestorePlan.of(Objects.requireNonNull(client, "client"), request), progress);
+            final Restore restore =
+                    new Restore(client, RestorePlan.of(Objects.requireNonNull(client, "client"), request), progress);
             if (restore.topics().isEmpty()) {
                 restore.compareIfAtStart();
             }

@@ -88,8 +88,9 @@ public final class TidemarkActuatorAutoConfiguration {
                 ObjectProvider<Client> clients,
                 ObjectProvider<Replicated<?, ?>> machines,
                 ObjectProvider<ManagedOutbox> outboxes,
- ObjectProvider<BackupHealth> backups) {
-            Supplier<HealthCheck.Result> check = HealthCheck.withBackup(HealthCheck.of(brokers, clients, machines, outboxes), backups);
+                ObjectProvider<BackupHealth> backups) {
+            Supplier<HealthCheck.Result> check =
+                    HealthCheck.withBackup(HealthCheck.of(brokers, clients, machines, outboxes), backups);
             return () -> {
                 HealthCheck.Result result = check.get();
                 return org.springframework.boot.actuate.health.Health.status(result.status())
@@ -112,8 +113,9 @@ public final class TidemarkActuatorAutoConfiguration {
                 ObjectProvider<Client> clients,
                 ObjectProvider<Replicated<?, ?>> machines,
                 ObjectProvider<ManagedOutbox> outboxes,
- ObjectProvider<BackupHealth> backups) {
-            Supplier<HealthCheck.Result> check = HealthCheck.withBackup(HealthCheck.of(brokers, clients, machines, outboxes), backups);
+                ObjectProvider<BackupHealth> backups) {
+            Supplier<HealthCheck.Result> check =
+                    HealthCheck.withBackup(HealthCheck.of(brokers, clients, machines, outboxes), backups);
             return () -> {
                 HealthCheck.Result result = check.get();
                 return Health.status(result.status())

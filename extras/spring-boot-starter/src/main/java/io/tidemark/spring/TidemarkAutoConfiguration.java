@@ -1,6 +1,5 @@
 package io.tidemark.spring;
 
-import java.util.stream.Stream;
 import io.tidemark.backup.Backup;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
@@ -15,6 +14,7 @@ import io.tidemark.spring.PropertyNames.Target;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

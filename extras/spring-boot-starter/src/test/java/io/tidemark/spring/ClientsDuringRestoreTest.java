@@ -1,6 +1,5 @@
 package io.tidemark.spring;
 
-import java.nio.file.Files;
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -17,6 +16,7 @@ import io.tidemark.client.TidemarkException;
 import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

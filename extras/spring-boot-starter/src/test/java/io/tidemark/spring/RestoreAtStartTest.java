@@ -1,7 +1,5 @@
 package io.tidemark.spring;
 
-import org.springframework.boot.health.contributor.HealthIndicator;
-import org.springframework.boot.health.contributor.Status;
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -38,6 +36,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.boot.health.contributor.HealthIndicator;
+import org.springframework.boot.health.contributor.Status;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -280,7 +280,12 @@ final class RestoreAtStartTest {
                     await("the report", () -> indicator.health().getDetails().containsKey("backup"));
                     assertEquals(Status.OUT_OF_SERVICE, indicator.health().getStatus());
 
-                    Backup.choose(location().toString(), context.getBean(Client.class).admin().describeCluster().clusterId());
+                    Backup.choose(
+                            location().toString(),
+                            context.getBean(Client.class)
+                                    .admin()
+                                    .describeCluster()
+                                    .clusterId());
                     await("the recovery", () -> indicator.health().getStatus().equals(Status.UP));
                 });
     }

@@ -1,7 +1,5 @@
 package io.tidemark.spring;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import static io.tidemark.spring.DatabaseApplication.MANAGER;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -9,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.client.Client;
 import io.tidemark.client.Consumer;
 import io.tidemark.log.TopicPartition;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -34,7 +34,8 @@ public final class RunClock implements WriterClock {
                 base.keep(),
                 base.excluded(),
                 base.workDirectory(),
-                base.copiesAgain(), false,
+                base.copiesAgain(),
+                false,
                 base.progress(),
                 base.onPoint(),
                 this);

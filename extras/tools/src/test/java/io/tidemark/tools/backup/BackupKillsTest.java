@@ -1,6 +1,5 @@
 package io.tidemark.tools.backup;
 
-import org.junit.jupiter.api.BeforeEach;
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static io.tidemark.testing.TestDeadline.await;
 import static io.tidemark.tools.backup.TransactionLoad.GROUP;
@@ -47,6 +46,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,5 @@
 package io.tidemark.tools.backup;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import static io.tidemark.testing.TestDeadline.DEADLINE;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -19,6 +17,8 @@ import io.tidemark.coordination.fixture.Ports;
 import io.tidemark.tools.HeldOutputMain;
 import io.tidemark.tools.Tidemark;
 import io.tidemark.tools.system.ChildProcess;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

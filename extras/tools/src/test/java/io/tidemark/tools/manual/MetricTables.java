@@ -1,6 +1,5 @@
 package io.tidemark.tools.manual;
 
-import java.nio.file.Files;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.backup.Backup;
@@ -12,6 +11,7 @@ import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.statemachine.Replicated;
 import io.tidemark.tools.compat.SampleAccount;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
@@ -59,7 +59,8 @@ final class MetricTables {
         try (Broker broker = Broker.start(config);
                 Replicated<String, String> host = new SampleAccount(directory.resolve("account.db")).start(broker);
                 Client client = broker.client();
-                Backup backup = Backup.builder(Files.createDirectories(directory.resolve("backup")).toString())
+                Backup backup = Backup.builder(Files.createDirectories(directory.resolve("backup"))
+                                .toString())
                         .workDirectory(directory)
                         .start(client)) {
             assertEquals(new TreeSet<>(broker.counters().keySet()), counters, "declare counters first in MetricName");

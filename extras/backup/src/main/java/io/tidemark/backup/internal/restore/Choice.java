@@ -1,10 +1,10 @@
 package io.tidemark.backup.internal.restore;
 
-import io.tidemark.backup.internal.store.Baseline;
-import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.internal.NameLists;
+import io.tidemark.backup.internal.store.Baseline;
 import io.tidemark.backup.internal.store.ClusterBackup;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.internal.store.JournalReader;
 import io.tidemark.backup.internal.store.Origin;
 import io.tidemark.backup.internal.store.Point;
@@ -373,7 +373,8 @@ final class Choice {
         final Origin.Source source = new Origin.Source(pick.clusterId(), point.offset(), point.timeMs(), point.ends());
         return last == null || restored.id().equals(targetId)
                 ? null
-                : history.originAfter(restored, last, source, targetId, !request.cluster().isEmpty());
+                : history.originAfter(
+                        restored, last, source, targetId, !request.cluster().isEmpty());
     }
 
     /** A restore of an ancestor's time replaces the newest cluster too, but its marks name only that ancestor. */

@@ -1,17 +1,17 @@
 package io.tidemark.backup.internal.restore;
 
-import io.tidemark.backup.internal.Leaders;
-import io.tidemark.client.internal.admin.TopicLosses;
-import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.BackupException;
+import io.tidemark.backup.internal.Leaders;
 import io.tidemark.backup.internal.NameLists;
 import io.tidemark.backup.internal.store.BackupStore;
 import io.tidemark.backup.internal.store.ClusterBackup;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.internal.store.JournalReader;
 import io.tidemark.backup.internal.store.Origins;
 import io.tidemark.backup.internal.store.RestoreMark;
 import io.tidemark.client.Client;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.admin.TopicLosses;
 import io.tidemark.log.RemoteSummary;
 import io.tidemark.text.LogText;
 import java.util.ArrayList;

@@ -1,13 +1,13 @@
 package io.tidemark.backup.internal.restore;
 
-import io.tidemark.backup.internal.store.Baseline;
-import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.Behind;
 import io.tidemark.backup.Gap;
 import io.tidemark.backup.Restore;
 import io.tidemark.backup.internal.NameLists;
 import io.tidemark.backup.internal.store.BackupStore;
+import io.tidemark.backup.internal.store.Baseline;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.internal.store.JournalReader;
 import io.tidemark.backup.internal.store.Origin;
 import io.tidemark.backup.internal.store.PartitionBackup;

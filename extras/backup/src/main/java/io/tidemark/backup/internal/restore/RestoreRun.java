@@ -1,9 +1,5 @@
 package io.tidemark.backup.internal.restore;
 
-import java.util.Set;
-import java.util.HashSet;
-import java.util.concurrent.TimeUnit;
-import io.tidemark.log.thread.Runner;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.Gap;
 import io.tidemark.backup.Restore;
@@ -24,14 +20,18 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.log.RecordCursor;
 import io.tidemark.log.RemoteLog;
 import io.tidemark.log.TopicPartition;
+import io.tidemark.log.thread.Runner;
 import io.tidemark.text.LogText;
 import io.tidemark.wire.BatchSizeLimit;
 import io.tidemark.wire.ErrorCode;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -1,11 +1,10 @@
 package io.tidemark.backup.internal.restore;
 
-import io.tidemark.backup.internal.store.History;
-import io.tidemark.backup.internal.store.Baseline;
-import java.util.Objects;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.internal.NameLists;
+import io.tidemark.backup.internal.store.Baseline;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.internal.store.JournalReader;
 import io.tidemark.backup.internal.store.Point;
 import io.tidemark.backup.internal.store.PointTimes;

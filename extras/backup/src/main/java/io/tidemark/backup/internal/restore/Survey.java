@@ -1,13 +1,12 @@
 package io.tidemark.backup.internal.restore;
 
-import java.util.Map;
-import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.BackupStatus;
 import io.tidemark.backup.internal.NameLists;
 import io.tidemark.backup.internal.store.BackupStore;
 import io.tidemark.backup.internal.store.ClusterBackup;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.internal.store.JournalReader;
 import io.tidemark.backup.internal.store.Origin;
 import io.tidemark.backup.internal.store.Point;
@@ -17,6 +16,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -105,12 +105,15 @@ public final class Survey {
 
     /** Plans a restore into an empty cluster, so that a check fails whenever that would fail or ask. */
     private List<String> problemsOfRestore() {
-        final RestoreRequest request = new RestoreRequest(history.location(), Map.of(), null, "", false, false, false, true);
+        final RestoreRequest request =
+                new RestoreRequest(history.location(), Map.of(), null, "", false, false, false, true);
         try {
             final ClusterBackup chosen = IfEmpty.mayHaveRecords(history, request, "")
                     ? new Choice(history, request, Map.of(), "").make().cluster()
                     : clusters.get(0);
-            return chosen.equals(clusters.get(0)) ? List.of() : status(chosen, true, false).problems();
+            return chosen.equals(clusters.get(0))
+                    ? List.of()
+                    : status(chosen, true, false).problems();
         } catch (BackupException e) {
             return List.of("a restore would fail, because " + e.getMessage() + ". To give up the backups of all other"
                     + " clusters, run 'tidemark backup choose LOCATION --cluster ID'");

@@ -1,11 +1,11 @@
 package io.tidemark.backup.internal.restore;
 
-import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.BackupVerification;
 import io.tidemark.backup.Gap;
 import io.tidemark.backup.internal.store.BackupStore;
 import io.tidemark.backup.internal.store.ClusterBackup;
+import io.tidemark.backup.internal.store.History;
 import io.tidemark.backup.internal.store.JournalReader;
 import io.tidemark.backup.internal.store.PartitionBackup;
 import io.tidemark.backup.internal.store.Point;

@@ -1,11 +1,10 @@
 package io.tidemark.backup.internal.store;
 
-import java.util.List;
-import java.util.Comparator;
-import java.util.stream.Stream;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.log.RemoteSummary;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -117,7 +116,8 @@ public final class ClusterBackup {
 
     /** Returns whether it has records beside those of an unfinished restore. */
     boolean hasFinishedRecords() {
-        return last != null && last.topics().stream().anyMatch(topic -> topic.extent() > 0 && !topic.wasBeingRestored());
+        return last != null
+                && last.topics().stream().anyMatch(topic -> topic.extent() > 0 && !topic.wasBeingRestored());
     }
 
     /** Returns whether its last point can be read, and has all that the cluster had at some time. */

@@ -1,8 +1,8 @@
 package io.tidemark.backup.internal.store;
 
-import io.tidemark.text.LogText;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.internal.NameLists;
+import io.tidemark.text.LogText;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -120,7 +120,8 @@ public final class History {
             }
             final Origin.Source source = origin.source();
             final Origin.Ancestor ofSource = lastSeen(cluster, source.clusterId());
-            if (source.clusterId().equals(cluster.id()) || (ofSource != null && ofSource.lastPoint() >= source.point())) {
+            if (source.clusterId().equals(cluster.id())
+                    || (ofSource != null && ofSource.lastPoint() >= source.point())) {
                 return false;
             }
             other = find(source.clusterId());
@@ -142,12 +143,14 @@ public final class History {
             final ClusterBackup other = find(each.clusterId());
             return other == null
                     || other.decidedMs() <= cluster.decidedMs()
-                    || other.passedOver().stream().noneMatch(seen -> seen.clusterId().equals(cluster.id()));
+                    || other.passedOver().stream()
+                            .noneMatch(seen -> seen.clusterId().equals(cluster.id()));
         });
     }
 
     private boolean hasGrown(ClusterBackup cluster, Origin.Ancestor seen) {
-        return cluster.hasPointAfter(seen) && !Objects.requireNonNull(cluster.last()).isUnchanged(endsAt(seen), seen.lastPoint());
+        return cluster.hasPointAfter(seen)
+                && !Objects.requireNonNull(cluster.last()).isUnchanged(endsAt(seen), seen.lastPoint());
     }
 
     /** Returns whether a backup may have records that its restore has not brought. */
@@ -182,16 +185,25 @@ public final class History {
     /** See {@code Backup.choose}. */
     public void choose(String clusterId) {
         final ClusterBackup own = get(clusterId);
-        if (!ids.contains(clusterId) && own.origin() == null && !BackupStore.GENERATED_ID.matcher(clusterId).matches()) {
+        if (!ids.contains(clusterId)
+                && own.origin() == null
+                && !BackupStore.GENERATED_ID.matcher(clusterId).matches()) {
             throw new BackupException(
                     "that is not the whole id of a cluster: cluster=" + LogText.escape(clusterId) + ", clusters="
-                            + NameLists.shorten(ids) + "; give the id from the error, or from 'tidemark backup describe'",
+                            + NameLists.shorten(ids)
+                            + "; give the id from the error, or from 'tidemark backup describe'",
                     null);
         }
         final List<String> contained = ended(own.ancestors());
         // The latest decision wins, also if this host's clock is behind.
-        final long timeMs = all().stream().mapToLong(each -> each.decidedMs() + 1).reduce(System.currentTimeMillis(), Math::max);
-        new Consent(timeMs, all().stream().filter(each -> !contained.contains(each.id())).map(each -> seen(each, each.last())).toList())
+        final long timeMs =
+                all().stream().mapToLong(each -> each.decidedMs() + 1).reduce(System.currentTimeMillis(), Math::max);
+        new Consent(
+                        timeMs,
+                        all().stream()
+                                .filter(each -> !contained.contains(each.id()))
+                                .map(each -> seen(each, each.last()))
+                                .toList())
                 .write(store, clusterId);
     }
 
@@ -235,7 +247,8 @@ public final class History {
 
     private List<String> ended(List<Origin.Ancestor> seen) {
         return seen.stream()
-                .filter(each -> !ids.contains(each.clusterId()) || !get(each.clusterId()).hasPointAfter(each))
+                .filter(each -> !ids.contains(each.clusterId())
+                        || !get(each.clusterId()).hasPointAfter(each))
                 .map(Origin.Ancestor::clusterId)
                 .toList();
     }
@@ -263,10 +276,12 @@ public final class History {
      *
      * @param isChosen whether the user has named that one, and so given up all others
      */
-    public Origin originAfter(ClusterBackup restored, Point last, Origin.Source source, String targetId, boolean isChosen) {
+    public Origin originAfter(
+            ClusterBackup restored, Point last, Origin.Source source, String targetId, boolean isChosen) {
         final List<ClusterBackup> line = lineOf(restored);
         final List<String> contained = endedAncestorsOf(restored);
-        final Stream<Origin.Ancestor> ancestors = Stream.concat(Stream.of(seen(restored, last)), restored.ancestors().stream());
+        final Stream<Origin.Ancestor> ancestors =
+                Stream.concat(Stream.of(seen(restored, last)), restored.ancestors().stream());
         // Earlier decisions must outlive the directories of the former clusters, which the user deletes.
         final Stream<Origin.Ancestor> passedOver = all().stream()
                 .filter(each -> !each.equals(restored) && !contained.contains(each.id()))
@@ -300,7 +315,8 @@ public final class History {
                     + ", which may have other records; --cluster chooses one");
         }
         all().stream()
-                .filter(other -> successorOf(cluster) == null && successorOf(other) == null && areRelated(other, cluster))
+                .filter(other ->
+                        successorOf(cluster) == null && successorOf(other) == null && areRelated(other, cluster))
                 .filter(other -> lacks(cluster, other) && lacks(other, cluster))
                 .forEach(other -> notes.add("the backup has forked: the clusters " + cluster.id() + " and " + other.id()
                         + " each have records that the other lacks"));

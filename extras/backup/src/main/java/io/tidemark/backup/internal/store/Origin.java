@@ -65,7 +65,8 @@ public record Origin(
 
     public byte[] encode() {
         final StringBuilder text = new StringBuilder(VERSION + "restored " + restoredMs + "\n");
-        text.append("source " + source.clusterId() + " " + source.point() + " " + source.timeMs() + " " + source.ends() + "\n");
+        text.append("source " + source.clusterId() + " " + source.point() + " " + source.timeMs() + " " + source.ends()
+                + "\n");
         ancestors.forEach(each -> text.append("ancestor " + fieldsOf(each)));
         passedOver.forEach(each -> text.append("passed " + fieldsOf(each)));
         if (since != null) {
@@ -115,7 +116,12 @@ public record Origin(
                 switch (fields[0]) {
                     case "restored" -> restoredMs = number(fields, 1);
                     case "since" -> since = new Since(number(fields, 1), number(fields, 2));
-                    case "source" -> source = new Source(fields[1], number(fields, 2), number(fields, 3), fields.length > 4 ? number(fields, 4) : Point.NO_ENDS);
+                    case "source" ->
+                        source = new Source(
+                                fields[1],
+                                number(fields, 2),
+                                number(fields, 3),
+                                fields.length > 4 ? number(fields, 4) : Point.NO_ENDS);
                     case "ancestor" -> ancestors.add(ancestor(fields));
                     case "passed" -> passedOver.add(ancestor(fields));
                     default -> {}

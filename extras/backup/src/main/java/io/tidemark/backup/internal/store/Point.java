@@ -1,7 +1,5 @@
 package io.tidemark.backup.internal.store;
 
-import java.util.zip.CRC32C;
-import java.nio.charset.StandardCharsets;
 import io.tidemark.backup.Behind;
 import io.tidemark.client.TopicDescription;
 import java.io.BufferedInputStream;
@@ -12,6 +10,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,6 +26,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -313,7 +313,10 @@ public final class Point {
      * @return the names that no topic has any longer, which the caller releases from the client's metadata
      */
     public List<String> follow(
-            List<TopicDescription> current, Collection<TopicBackup> hidden, boolean hasAuthorizer, Supplier<PartitionCopy> newCopy) {
+            List<TopicDescription> current,
+            Collection<TopicBackup> hidden,
+            boolean hasAuthorizer,
+            Supplier<PartitionCopy> newCopy) {
         final Map<UUID, TopicBackup> gone = new HashMap<>(topics);
         hidden.forEach(topic -> gone.remove(topic.id()));
         for (TopicDescription description : current) {
@@ -327,7 +330,8 @@ public final class Point {
                 // complete up to 12:00. With 0, each new partition would make the whole point count as never complete
                 // until it is copied. But a topic that the backup may only have left out can have older records, so it
                 // does begin with 0.
-                final boolean wasLeftOut = (hasAuthorizer && !topic.isInPoint()) || formerlyExcluded.test(topic.name())
+                final boolean wasLeftOut = (hasAuthorizer && !topic.isInPoint())
+                        || formerlyExcluded.test(topic.name())
                         || deleted.stream().anyMatch(other -> other.id().equals(topic.id()));
                 topic.addPartition(newCopy.get(), wasLeftOut ? 0 : cutMs);
             }

@@ -8,7 +8,6 @@ import io.tidemark.backup.internal.store.Point;
 import io.tidemark.backup.internal.store.TopicBackup;
 import io.tidemark.backup.internal.store.WriterSettings;
 import io.tidemark.client.Client;
-import io.tidemark.log.TopicPartition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -12,12 +12,9 @@ import io.tidemark.backup.internal.store.TopicBackup;
 import io.tidemark.backup.internal.store.WriterSettings;
 import io.tidemark.client.internal.admin.TopicLosses;
 import io.tidemark.log.RemoteStoreException;
-import io.tidemark.log.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The rule that a cluster neither starts nor gets a point while its location has records that it lacks, unless somebody
@@ -56,7 +53,8 @@ final class Comparison {
         if (damage != null && damage.getCause() instanceof RemoteStoreException) {
             throw damage;
         }
-        throw olderState("the backup of cluster " + other.id() + (damage == null ? " has them" : " is damaged, and may have them"));
+        throw olderState("the backup of cluster " + other.id()
+                + (damage == null ? " has them" : " is damaged, and may have them"));
     }
 
     /** Returns the cluster's own backup as it was at the comparison. It may have no point. */
@@ -91,31 +89,35 @@ final class Comparison {
             throw olderState("they are in " + NameLists.shorten(lacked));
         }
         // The others are marked as behind.
-        point.topics().forEach(topic -> topic.partitions().stream()
-                .filter(each -> cut.unlisted().contains(each.name()) && !each.isBehind())
-                .findFirst()
-                .ifPresent(first -> topic.keepPartitions(first.name().partition())));
+        point.topics()
+                .forEach(topic -> topic.partitions().stream()
+                        .filter(each -> cut.unlisted().contains(each.name()) && !each.isBehind())
+                        .findFirst()
+                        .ifPresent(first -> topic.keepPartitions(first.name().partition())));
     }
 
     /**
      * With several brokers, a declared loss follows from an unclean election or a choice of durability, and must not
      * stop the backup. A single broker also declares one by itself, whenever it starts on a snapshot.
      */
-    private static List<String> undeclared(TopicBackup topic, List<PartitionBackup> doubted, ClusterCut cut, Leaders leaders) {
+    private static List<String> undeclared(
+            TopicBackup topic, List<PartitionBackup> doubted, ClusterCut cut, Leaders leaders) {
         final TopicLosses losses = TopicLosses.ask(leaders.context(), topic.name(), topic.id());
         if (losses != null && losses.isDeleted()) {
             // The ends may be those of a new topic of that name, which the next cut follows.
             doubted.forEach(partition -> partition.markBehind("the topic was deleted"));
             return List.of();
         }
-        final boolean isAlone = topic.brokers().size() <= 1 && leaders.context().agent().view().cluster().brokers().size() <= 1;
+        final boolean isAlone = topic.brokers().size() <= 1
+                && leaders.context().agent().view().cluster().brokers().size() <= 1;
         final List<Integer> epochs = losses == null ? List.of() : losses.lossEpochs();
         final List<String> lacked = new ArrayList<>();
         for (PartitionBackup partition : doubted) {
             final int number = partition.name().partition();
             if (partition.hasLostRecords()) {
                 final boolean isDeclared = losses == null
-                        || (number < epochs.size() && epochs.get(number) > partition.copy().leaderEpoch());
+                        || (number < epochs.size()
+                                && epochs.get(number) > partition.copy().leaderEpoch());
                 if (isAlone || !isDeclared) {
                     lacked.add(partition.name().toString());
                 }
@@ -129,9 +131,11 @@ final class Comparison {
     }
 
     private OlderState olderState(String where) {
-        return new OlderState("the cluster lacks records that its backup has, as on an old volume or a snapshot: location="
-                + settings.location() + ", cluster=" + own.id() + "; " + where + ". To get them back, stop the cluster,"
-                + " move its data directories away, and restore the backup. To give them up instead, run"
-                + " 'tidemark backup choose " + settings.location() + " --cluster " + own.id() + "'");
+        return new OlderState(
+                "the cluster lacks records that its backup has, as on an old volume or a snapshot: location="
+                        + settings.location() + ", cluster=" + own.id() + "; " + where
+                        + ". To get them back, stop the cluster,"
+                        + " move its data directories away, and restore the backup. To give them up instead, run"
+                        + " 'tidemark backup choose " + settings.location() + " --cluster " + own.id() + "'");
     }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.backup.internal.write;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.backup.internal.Leaders;
 import io.tidemark.backup.internal.store.PartitionBackup;
 import io.tidemark.backup.internal.store.PartitionCopy;
@@ -28,6 +27,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Takes one {@linkplain ClusterCut cut} of the cluster, and updates the point's topics. The order of its requests is
@@ -103,7 +103,9 @@ final class Cuts {
         return withEnds(settings.nowMs(), null, "");
     }
 
-    private ClusterCut withEnds(long timeMs, @Nullable Map<UUID, List<TopicBackup.Commit>> commits, String groupsProblem) throws InterruptedException {
+    private ClusterCut withEnds(
+            long timeMs, @Nullable Map<UUID, List<TopicBackup.Commit>> commits, String groupsProblem)
+            throws InterruptedException {
         hidden.forEach((topic, reason) -> topic.partitions().forEach(partition -> partition.markBehind(reason)));
         final Map<TopicPartition, Long> offsets = leaders.ends(
                 bounds.keySet().stream().map(PartitionBackup::name).toList(), belowMinIsr, this::onFailure);
@@ -139,7 +141,12 @@ final class Cuts {
                 point.topics().stream()
                         .filter(topic -> !listed.contains(topic.id()) && settings.includes(topic.name()))
                         .toList());
-        point.follow(topics, hidden.keySet(), leaders.context().agent().cluster().hasAuthorizer(), newCopy).forEach(leaders::release);
+        point.follow(
+                        topics,
+                        hidden.keySet(),
+                        leaders.context().agent().cluster().hasAuthorizer(),
+                        newCopy)
+                .forEach(leaders::release);
         bounds.keySet().removeIf(partition -> !listed.contains(partition.topicId()));
         belowMinIsr.clear();
         unlisted.clear();

@@ -8,7 +8,6 @@ import io.tidemark.backup.internal.store.Point;
 import io.tidemark.log.io.ObjectStore;
 import io.tidemark.text.LogText;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

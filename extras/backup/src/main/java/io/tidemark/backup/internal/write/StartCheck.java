@@ -42,7 +42,9 @@ public final class StartCheck {
                     "the cluster starts without a comparison with its backup, whose writer makes that later:"
                             + " location={}, cause={}",
                     settings.location(),
-                    e.getCause() == null ? "the store does not reply" : LogText.escapeWhole(e.getCause().toString()));
+                    e.getCause() == null
+                            ? "the store does not reply"
+                            : LogText.escapeWhole(e.getCause().toString()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new BackupException("the comparison with the backup was interrupted: cluster=" + clusterId, e);
@@ -50,9 +52,16 @@ public final class StartCheck {
     }
 
     /** Changes the point, which is never stored. */
-    private static void compare(Client client, Comparison comparison, Point last, WriterSettings settings) throws InterruptedException {
+    private static void compare(Client client, Comparison comparison, Point last, WriterSettings settings)
+            throws InterruptedException {
         try (Leaders leaders = new Leaders(client)) {
-            final ClusterCut cut = new Cuts(client.admin(), leaders, last, settings, new Rights(settings), () -> new PartitionCopy(0, 0))
+            final ClusterCut cut = new Cuts(
+                            client.admin(),
+                            leaders,
+                            last,
+                            settings,
+                            new Rights(settings),
+                            () -> new PartitionCopy(0, 0))
                     .takeEnds();
             new HistoryCheck(client, leaders.lostConnections()).run(cut);
             comparison.require(last, cut, leaders);
@@ -60,7 +69,8 @@ public final class StartCheck {
     }
 
     /** Reads on another thread, because nothing ends a request to a share that hangs. */
-    private static <T> T within(long seconds, Callable<T> read) throws InterruptedException, ExecutionException, TimeoutException {
+    private static <T> T within(long seconds, Callable<T> read)
+            throws InterruptedException, ExecutionException, TimeoutException {
         final FutureTask<T> task = new FutureTask<>(read);
         new Runner("tidemark-backup-check", Runner.DETACHED).newThread(task).start();
         try {

@@ -39,7 +39,12 @@ public final class Writer implements AutoCloseable {
     private long expiredMs;
 
     private Writer(
-            Client client, BackupStore store, Comparison comparison, WriterSettings settings, Journal journal, Point point) {
+            Client client,
+            BackupStore store,
+            Comparison comparison,
+            WriterSettings settings,
+            Journal journal,
+            Point point) {
         this.store = store;
         this.clusterId = comparison.own().id();
         this.settings = settings;

@@ -1,6 +1,5 @@
 package io.tidemark.backup.internal.write;
 
-import java.util.Optional;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.internal.Leaders;
@@ -23,6 +22,7 @@ import io.tidemark.log.thread.Runner;
 import io.tidemark.log.thread.Signal;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;

@@ -1,10 +1,7 @@
 package io.tidemark.backup.internal.restore;
 
-import static io.tidemark.testing.TestDeadline.await;
-import io.tidemark.client.NewTopic;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import static io.tidemark.backup.internal.Store.round;
+import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -19,6 +16,7 @@ import io.tidemark.backup.internal.FaultyStore;
 import io.tidemark.backup.internal.LoggedWarnings;
 import io.tidemark.backup.internal.OneBroker;
 import io.tidemark.backup.internal.write.Writer;
+import io.tidemark.client.NewTopic;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -31,6 +29,8 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A service restores itself at its start if it has lost its volume. */
 @Tag("slow")
@@ -145,7 +145,14 @@ class IfEmptyTest extends OneBroker {
     }
 
     private void awaitDurability(NewTopic.Durability expected) {
-        await("the durability " + expected, () -> cluster.admin().describeTopic("events").partitions().get(0).durability() == expected);
+        await(
+                "the durability " + expected,
+                () -> cluster.admin()
+                                .describeTopic("events")
+                                .partitions()
+                                .get(0)
+                                .durability()
+                        == expected);
     }
 
     @Test

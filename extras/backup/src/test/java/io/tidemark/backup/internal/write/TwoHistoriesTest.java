@@ -1,26 +1,18 @@
 package io.tidemark.backup.internal.write;
 
-import io.tidemark.backup.Backup;
-import io.tidemark.backup.BackupException;
 import static io.tidemark.backup.internal.Store.renew;
 import static io.tidemark.backup.internal.Store.round;
 import static io.tidemark.testing.TestDeadline.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupDescription;
+import io.tidemark.backup.BackupException;
 import io.tidemark.backup.internal.Cluster;
-import io.tidemark.backup.internal.LoggedWarnings;
 import io.tidemark.backup.internal.OneBroker;
 import io.tidemark.backup.internal.Store;
-import io.tidemark.backup.internal.store.BackupStore;
-import io.tidemark.backup.internal.store.JournalReader;
-import io.tidemark.backup.internal.store.LastBatch;
-import io.tidemark.backup.internal.store.PartitionCopy;
-import io.tidemark.backup.internal.store.Point;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
 import io.tidemark.client.Client;
