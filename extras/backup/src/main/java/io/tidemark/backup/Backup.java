@@ -53,7 +53,8 @@ public final class Backup implements AutoCloseable {
     /**
      * Begins to configure a backup.
      *
-     * @param location a directory that exists, or a URI such as {@code s3://bucket/prefix}, which needs {@code tidemark-remote-s3}
+     * @param location a directory that exists, or a URI such as {@code s3://bucket/prefix}, which needs {@code
+     *     tidemark-remote-s3}
      * @throws IllegalArgumentException if the location is malformed or holds credentials
      */
     public static Builder builder(String location) {
@@ -292,7 +293,8 @@ public final class Backup implements AutoCloseable {
          *
          * @return the backup with its new restore point. It lacks something that was committed before the call if its
          *     {@link BackupDescription#completeUpTo} is null or earlier than the call
-         * @throws BackupException if the store or the work directory fails, another writer takes over, or the cluster lacks records that the location has
+         * @throws BackupException if the store or the work directory fails, another writer takes over, or the cluster
+         *     lacks records that the location has
          * @throws io.tidemark.client.TidemarkException if the cluster cannot be reached
          */
         public BackupDescription runOnce(Client client) throws InterruptedException {

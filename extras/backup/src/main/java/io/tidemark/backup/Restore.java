@@ -226,7 +226,8 @@ public final class Restore {
          *       seconds, the plan only warns, and the cluster's {@link Backup} makes that comparison later.
          *   <li>If the location has no backup, or one without records, the plan has no topics, and a warning is logged.
          *       A cluster that has deleted all its topics is not restored either.
-         *   <li>If the cluster is empty and the store cannot be read, or the backup is damaged or ambiguous, the plan fails.
+         *   <li>If the cluster is empty and the store cannot be read, or the backup is damaged or ambiguous, the
+         *       plan fails.
          *   <li>If the former cluster's writer was not closed, the plan waits until that has been silent for one and a
          *       half intervals and 10 seconds. It fails if the writer still runs after two intervals and a minute. If
          *       the silence is still too short after 5 minutes, it fails with the time from which it succeeds.

@@ -31,8 +31,8 @@ final class BackupDescribeCommand extends LocationCommand {
             paramLabel = "DURATION",
             converter = UnitOptions.WithUnit.class,
             description = "Exit with 1 if the backup is missing, damaged, dated in the future, or further behind than "
-                    + "this, such as 10m, or if a restore would fail or ask. Of several clusters, it checks the age of the "
-                    + "first. With --cluster, it checks only that one.")
+                    + "this, such as 10m, or if a restore would fail or ask. Of several clusters, it checks the "
+                    + "age of the first. With --cluster, it checks only that one.")
     private @Nullable Duration ageMax;
 
     @Override

@@ -198,13 +198,11 @@ public final class History {
         // The latest decision wins, also if this host's clock is behind.
         final long timeMs =
                 all().stream().mapToLong(each -> each.decidedMs() + 1).reduce(System.currentTimeMillis(), Math::max);
-        new Consent(
-                        timeMs,
-                        all().stream()
-                                .filter(each -> !contained.contains(each.id()))
-                                .map(each -> seen(each, each.last()))
-                                .toList())
-                .write(store, clusterId);
+        final List<Origin.Ancestor> givenUp = all().stream()
+                .filter(each -> !contained.contains(each.id()))
+                .map(each -> seen(each, each.last()))
+                .toList();
+        new Consent(timeMs, givenUp).write(store, clusterId);
     }
 
     /** Returns the nearest cluster that succeeds one, or null. */

@@ -12,6 +12,7 @@ import io.tidemark.backup.internal.store.TopicBackup;
 import io.tidemark.backup.internal.store.WriterSettings;
 import io.tidemark.client.internal.admin.TopicLosses;
 import io.tidemark.log.RemoteStoreException;
+import io.tidemark.log.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -88,12 +89,15 @@ final class Comparison {
         if (!lacked.isEmpty() && !own.hasGivenUp(point)) {
             throw olderState("they are in " + NameLists.shorten(lacked));
         }
-        // The others are marked as behind.
-        point.topics()
-                .forEach(topic -> topic.partitions().stream()
-                        .filter(each -> cut.unlisted().contains(each.name()) && !each.isBehind())
-                        .findFirst()
-                        .ifPresent(first -> topic.keepPartitions(first.name().partition())));
+        for (TopicPartition name : cut.unlisted()) {
+            final TopicBackup topic = point.topic(name.topic());
+            // Dropping partition 2 has dropped partition 3. One that is behind still exists, and is only hidden.
+            if (topic != null
+                    && name.partition() < topic.partitions().size()
+                    && !topic.partitions().get(name.partition()).isBehind()) {
+                topic.keepPartitions(name.partition());
+            }
+        }
     }
 
     /**
@@ -131,11 +135,9 @@ final class Comparison {
     }
 
     private OlderState olderState(String where) {
-        return new OlderState(
-                "the cluster lacks records that its backup has, as on an old volume or a snapshot: location="
-                        + settings.location() + ", cluster=" + own.id() + "; " + where
-                        + ". To get them back, stop the cluster,"
-                        + " move its data directories away, and restore the backup. To give them up instead, run"
-                        + " 'tidemark backup choose " + settings.location() + " --cluster " + own.id() + "'");
+        return new OlderState("the cluster lacks records that its backup has, as on an old volume or a snapshot:"
+                + " location=" + settings.location() + ", cluster=" + own.id() + "; " + where + ". To get them back,"
+                + " stop the cluster, move its data directories away, and restore the backup. To give them up instead,"
+                + " run 'tidemark backup choose \"" + settings.location() + "\" --cluster " + own.id() + "'");
     }
 }

@@ -66,7 +66,8 @@ class OlderStateTest {
     private void assertRefused(Path volume, String where) {
         final Instant last = store.describe().lastPoint();
         assertFails(() -> service.start(volume), where);
-        assertFails(service::backUp, "'tidemark backup choose " + store.location + " --cluster " + service.id() + "'");
+        assertFails(
+                service::backUp, "'tidemark backup choose \"" + store.location + "\" --cluster " + service.id() + "'");
         assertEquals(last, store.describe().lastPoint());
     }
 

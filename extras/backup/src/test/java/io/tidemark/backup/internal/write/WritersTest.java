@@ -256,6 +256,7 @@ class WritersTest extends OneBroker {
 
     @Test
     void shouldFailASingleRunIfTheStoreCannotBeWritten() throws IOException {
+        Files.delete(store.directory);
         Files.createFile(store.directory);
 
         final String message = assertThrows(
