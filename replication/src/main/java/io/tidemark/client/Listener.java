@@ -115,8 +115,8 @@ public interface Listener extends AutoCloseable {
          * <p>The committed offset stays at the first unfinished record, and its metadata says what is finished above
          * it. A member without this setting ignores that, and handles those records again.
          *
-         * <p>A partition handles at most 256 keys at once. Besides those, 3,500 can keep failing before it waits. Records
-         * that pile up behind a key are read from the log again, so the topic must retain them until then.
+         * <p>A partition handles at most 256 keys at once. Besides those, 3,500 can keep failing before it waits.
+         * Records that pile up behind a key are read from the log again, so the topic must retain them until then.
          *
          * <p>{@link #start} throws {@link IllegalArgumentException} if the listener is also {@link #transactional}, and
          * {@link #startBatches} always does.

@@ -74,7 +74,7 @@ final class KeyBudget {
         return keysMax;
     }
 
-    /** Returns whether a partition with so many failing keys awake leaves half of its places, and time, to the others. */
+    /** Returns whether so many failing keys of a partition leave half of its places, and time, to the others. */
     boolean mayStayAwake(int failing) {
         return 2 * failing < keysMax && failing * failureNs < workers * RETRIES_NS;
     }

@@ -176,7 +176,7 @@ final class ListenerReport {
         lost.add(keys);
         LOG.warn(
                 "records were deleted while their keys waited, and those keys continue with the retained ones: {}{},"
-                        + " deletedFrom={}, deletedTo={}, keys={}; keep the topic's records for longer than a key can fail",
+                        + " deletedFrom={}, deletedTo={}, keys={}; keep the records for longer than a key can fail",
                 settings.describe(),
                 position(name),
                 from,

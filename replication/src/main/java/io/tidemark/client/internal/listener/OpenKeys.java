@@ -37,17 +37,14 @@ final class OpenKeys {
     /** After a wait in vain, keys forget at once for this long. Otherwise 50 slow keys stop the cursor for 5 s. */
     private static final long IMPATIENCE_NS = TimeUnit.SECONDS.toNanos(1);
 
-    /** A key sleeps if its next attempt is this long after its first failure. The default attempts take less. */
-    private static final long AWAKE_NS = TimeUnit.SECONDS.toNanos(5);
-
     /** Compares by difference, because times may wrap. */
     private static final Comparator<OpenKey> BY_RANK = (one, other) -> Long.signum(one.rank - other.rank);
 
     private final Supplier<RecordQueue> newQueue;
-    private final ListenerSettings settings;
     private final KeyBudget budget;
     private final Sleepers sleepers;
     private final Outage outage;
+    private final KeyFailures failures;
 
     /** The keys that are not asleep. */
     private final Int2ObjectHashMap<OpenKey> open = new Int2ObjectHashMap<>(8, 0.5f, false);
@@ -86,15 +83,12 @@ final class OpenKeys {
 
     private long scanPatienceEndNs;
 
-    /** The first unfinished offset of the partition, as of the last commit. */
-    private long oldestOffset;
-
     OpenKeys(Supplier<RecordQueue> newQueue, ListenerSettings settings, KeyBudget budget, long nowNs) {
         this.newQueue = newQueue;
-        this.settings = settings;
         this.budget = budget;
         this.sleepers = new Sleepers(budget, nowNs);
         this.outage = new Outage(budget);
+        this.failures = new KeyFailures(settings, budget, sleepers, outage);
         this.search = CrashSearch.none(settings);
     }
 
@@ -103,7 +97,7 @@ final class OpenKeys {
     }
 
     void oldestOffset(long value) {
-        oldestOffset = value;
+        failures.oldestOffset(value);
     }
 
     CrashSearch search() {
@@ -220,13 +214,11 @@ final class OpenKeys {
 
     /** Like {@link #update}, for one of so many keys that a former owner has left. */
     void takeOver(OpenKey key, int count, long nowNs) {
-        final Retry retry = key.queue.retry();
         if (count > Progress.KEYS_MAX) {
             sleepers.admit(key);
         }
-        if (retry != null && maySleep(key) && !hasCrashed(key)) {
-            key.failingSinceNs = nowNs - Sleepers.PAUSE_MAX_NS;
-            sleep(key, !retry.isInDelay(), nowNs);
+        if (failures.maySleep(key, search)) {
+            failures.takeOver(key, nowNs);
         }
         update(key, nowNs);
     }
@@ -248,8 +240,10 @@ final class OpenKeys {
         final boolean isFinished = isIdle && queue.isEmpty() && key.missingFrom == null;
         key.isMissing = setMember(missing, key, key.isMissing, key.missingFrom != null && !isAsleep);
         key.isFailing = setMember(failing, queue, key.isFailing, !isFinished && queue.retry() != null);
-        if (isFinished) {
+        if (isFinished || isAsleep) {
             open.remove(key.hash);
+        }
+        if (isFinished) {
             sleepers.onClosed(key);
             outage.onFinished(key);
         } else if (isIdle && !queue.isEmpty() && !key.isListed && !isAsleep) {
@@ -334,89 +328,18 @@ final class OpenKeys {
             key.queue.endTurn(ended, search, nowNs);
             update(key, nowNs);
         } else {
-            applyTurn(key, ended, nowNs);
+            failures.endTurn(key, ended, search, failingAwake(), nowNs);
             update(key, nowNs);
         }
-    }
-
-    private void applyTurn(OpenKey key, Turn ended, long nowNs) {
-        if (ended.finished() > 0 && (key.state == State.WOKEN || outage.isFront(key))) {
-            sleepers.onRecovered(nowNs);
-        }
-        sleepers.remove(key);
-        budget.onEnded(ended, nowNs);
-        final boolean isExcused = settings.deadLetters() != null
-                && !settings.hasDelays()
-                && !settings.holdsCopies()
-                && outage.excuses(key, ended, nowNs);
-        if (isExcused) {
-            ended.attempts().excuse();
-        }
-        key.queue.endTurn(ended, search, nowNs);
-        key.failingSinceNs = ended.finished() > 0 || !ended.isRetry() ? nowNs : key.failingSinceNs;
-        final Retry retry = key.queue.retry();
-        if (retry == null) {
-            outage.onFinished(key);
-        } else if (isExcused && outage.isFront(key)) {
-            key.queue.retryAt(nowNs + settings.backoffNs());
-        } else if ((isExcused || retry.dueNs() - key.failingSinceNs >= AWAKE_NS || hasTooManyAwake())
-                && maySleep(key)) {
-            sleepAfterFailure(key, nowNs);
-        }
-    }
-
-    private boolean hasTooManyAwake() {
-        return !budget.mayStayAwake(failingAwake());
-    }
-
-    private boolean hasCrashed(OpenKey key) {
-        return search.crashesAt(Objects.requireNonNull(key.queue.retry()).offset()) > 0;
-    }
-
-    private void sleepAfterFailure(OpenKey key, long nowNs) {
-        final Retry retry = Objects.requireNonNull(key.queue.retry());
-        if (retry.isEndless()) {
-            key.queue.retryAt(retry.dueNs() + sleepers.extraPauseNs(nowNs - key.failingSinceNs));
-        }
-        // The record has not ended the process. It would otherwise run in isolation for days.
-        search.onTemporaryError(retry.offset());
-        sleep(key, retry.isEndless(), nowNs);
-    }
-
-    /** A dead letter needs its error, and the copies in the retry topic have had their wait. */
-    private boolean maySleep(OpenKey key) {
-        final Retry retry = key.queue.retry();
-        return retry != null
-                && !retry.isDead(settings)
-                && !outage.isFront(key)
-                && !retry.isDelayed()
-                && !settings.holdsCopies()
-                && key.queue.turn() == null
-                && sleepers.hasRoomFor(key);
-    }
-
-    private void sleep(OpenKey key, boolean mayWakeEarly, long nowNs) {
-        final RecordQueue queue = key.queue;
-        final int kept = !queue.isEmpty() && budget.hasRoomForRecord(queue.nextBytes()) ? 1 : 0;
-        if (queue.size() > kept) {
-            key.missFrom(queue.forgetAfter(kept));
-        }
-        // The status shows the oldest.
-        if (!budget.hasRoomForError() && Objects.requireNonNull(queue.retry()).offset() > oldestOffset) {
-            queue.forgetError();
-        }
-        open.remove(key.hash);
-        sleepers.add(key, mayWakeEarly, nowNs);
     }
 
     /** Wakes the sleepers that are due, as far as there is room. If failures have become slow, more keys sleep. */
     void sleepAndWake(long nowNs) {
         while (!retrying.isEmpty()
-                && hasTooManyAwake()
-                && maySleep(retrying.element())
-                && !hasCrashed(retrying.element())) {
+                && !budget.mayStayAwake(failingAwake())
+                && failures.maySleep(retrying.element(), search)) {
             final OpenKey key = Objects.requireNonNull(take(retrying));
-            sleepAfterFailure(key, nowNs);
+            failures.pause(key, nowNs);
             update(key, nowNs);
         }
         while (!isCrowded()) {

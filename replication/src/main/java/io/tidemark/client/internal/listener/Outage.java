@@ -35,7 +35,7 @@ final class Outage {
         return key == front;
     }
 
-    /** Returns whether the turn has failed, and must use no attempt. Call it before the key's queue applies the turn. */
+    /** Returns whether the turn has failed, and must use no attempt. Call it before the queue applies the turn. */
     boolean excuses(OpenKey key, Turn ended, long nowNs) {
         if (ended.finished() > 0) {
             final Doubt doubt = doubts.isEmpty() ? null : doubts.get(key);

@@ -195,13 +195,6 @@ public record Progress(OffsetAndMetadata cursor, List<Key> keys, boolean isMarke
         }
     }
 
-    /** Like {@link #decode(OffsetAndMetadata, UUID, int)}, for an offset in a coordinator's reply. */
-    public static @Nullable Progress decode(GroupOffset at) {
-        return at.offset() < 0 || !at.metadata().startsWith(PREFIX)
-                ? null
-                : decode(new OffsetAndMetadata(at.offset(), at.metadata()), at.topicId(), at.partition());
-    }
-
     /**
      * Returns what a group commits in a restored log, without a leader epoch. Any offset is kept within that log, so
      * that no consumer resets its position and skips records.

@@ -26,9 +26,6 @@ record Retry(
         OptionalLong waitingSinceNs,
         @Nullable Throwable delayedError,
         int delays) {
-    /** Stands for the errors of thousands of keys, and for those that another member has seen. */
-    private static final Throwable NOT_KEPT = new NotKeptException();
-
     private static final long BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long OUTAGE_BACKOFF_MAX_NS = TimeUnit.SECONDS.toNanos(5);
 
@@ -53,6 +50,7 @@ record Retry(
         OUTAGE
     }
 
+    /** Stands for the errors of thousands of keys, and for those that another member has seen. It has no stack. */
     private static final class NotKeptException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -76,7 +74,7 @@ record Retry(
 
     /** Continues from the progress of a former owner, and from what this one knows of the record. */
     static Retry stored(long offset, Progress.Wait wait, @Nullable Retry known, long dueNs) {
-        final Retry last = known == null ? of(offset, 0, NOT_KEPT, false, dueNs) : known;
+        final Retry last = known == null ? of(offset, 0, new NotKeptException(), false, dueNs) : known;
         final int attempts = Math.max(last.attempts, wait.attempts());
         return new Retry(
                 offset, attempts, 0, last.error, last.finalError, dueNs, OptionalLong.empty(), null, wait.delays());
@@ -88,8 +86,9 @@ record Retry(
 
     /** Not for a record that is about to become a dead letter or a copy. */
     Retry withoutError() {
-        final Throwable last = finalError == null ? null : NOT_KEPT;
-        return new Retry(offset, attempts, outages, NOT_KEPT, last, dueNs, waitingSinceNs, null, delays);
+        final Throwable unknown = new NotKeptException();
+        final Throwable last = finalError == null ? null : unknown;
+        return new Retry(offset, attempts, outages, unknown, last, dueNs, waitingSinceNs, null, delays);
     }
 
     /** Returns the state after one more failure, in a turn that began at {@code startNs}. */
