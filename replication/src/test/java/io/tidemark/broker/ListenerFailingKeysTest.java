@@ -75,8 +75,9 @@ class ListenerFailingKeysTest extends KeysCase {
     void shouldSkipTheDelaysThatARecordHasWaitedOutUntilOneSucceeds() {
         long hourAgo = System.currentTimeMillis() - HOUR.toMillis();
         List.of("bad", "bad", "bad", "good", "bad")
-                .forEach(value ->
-                        producer.send(IN.record("key", value).withPartition(0).withTimestamp(hourAgo)));
+                .forEach(value -> producer.send(
+                                IN.record("key", value).withPartition(0).withTimestamp(hourAgo))
+                        .join());
         byKey().retryAfter(Duration.ofMillis(1), Duration.ofMillis(2))
                 .deadLetters("dead")
                 .start(this::handle);
@@ -92,7 +93,7 @@ class ListenerFailingKeysTest extends KeysCase {
 
     @Test
     void shouldPutARecordWithoutAKeyInTheRetryTopic() {
-        producer.send(IN.record(null, "bad").withPartition(0));
+        producer.send(IN.record(null, "bad").withPartition(0)).join();
         byKey().retryAfter(HOUR).start(this::handle);
 
         awaitCommitted(0, 1);

@@ -98,7 +98,7 @@ class KeysModelTest {
             valueBytes = pick(10, 2000, VALUE_BYTES_MAX);
             failurePercent = pick(0, 5, 60);
             stuckPercent = keyCount == 1000 ? pick(0, 90) : 0;
-            heapBytes = pick(1, 64) << 20;
+            heapBytes = (long) pick(1, 64) << 20;
             List<Long> delaysMs = random.nextBoolean() ? List.of() : List.of(50L, 6000L, 20_000L);
             int attempts = delaysMs.isEmpty() ? 3 : 1;
             ConsumerConfig config = ConsumerConfig.builder().build();
