@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.client.OffsetAndMetadata;
-import io.tidemark.client.internal.listener.Progress.Key;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -16,11 +15,11 @@ final class RestoredProgressTest {
     private static final UUID FORMER = new UUID(1, 1);
     private static final UUID NEW = new UUID(2, 2);
     private static final int NEW_EPOCH = 1;
-    private static final Key FIRST = new Key(1, 10, 2, new Progress.Wait(3, 1, false, 1_800_000_000));
-    private static final Key SECOND = new Key(2, 40, 0);
+    private static final Key FIRST = new Progress.Key(1, 10, 2, new Progress.Wait(3, 1, false, 1_800_000_000));
+    private static final Key SECOND = new Progress.Key(2, 40, 0);
     private static final OffsetAndMetadata COMMITTED = stored(FORMER, 60, 4, FIRST, SECOND);
 
-    private static OffsetAndMetadata stored(UUID topicId, long cursor, int epoch, Key... keys) {
+    private static OffsetAndMetadata stored(UUID topicId, long cursor, int epoch, Progress.Key... keys) {
         Progress progress = new Progress(new OffsetAndMetadata(cursor, epoch, ""), List.of(keys), true);
         return new OffsetAndMetadata(keys[0].offset(), progress.encode(topicId, 7));
     }
@@ -50,7 +49,7 @@ final class RestoredProgressTest {
 
     @Test
     void shouldKeepAKeyOpenWhoseFirstRecordIsGone() {
-        assertEquals(stored(NEW, 60, NEW_EPOCH, new Key(1, 20, 0), SECOND), restore(20, 90, Map.of(4, 15L)));
+        assertEquals(stored(NEW, 60, NEW_EPOCH, new Progress.Key(1, 20, 0), SECOND), restore(20, 90, Map.of(4, 15L)));
         assertEquals(new OffsetAndMetadata(70), restore(70, 90, Map.of(4, 15L)));
     }
 
