@@ -15,8 +15,8 @@ final class RestoredProgressTest {
     private static final UUID FORMER = new UUID(1, 1);
     private static final UUID NEW = new UUID(2, 2);
     private static final int NEW_EPOCH = 1;
-    private static final Key FIRST = new Progress.Key(1, 10, 2, new Progress.Wait(3, 1, false, 1_800_000_000));
-    private static final Key SECOND = new Progress.Key(2, 40, 0);
+    private static final Progress.Key FIRST = new Progress.Key(1, 10, 2, new Progress.Wait(3, 1, false, 1_800_000_000));
+    private static final Progress.Key SECOND = new Progress.Key(2, 40, 0);
     private static final OffsetAndMetadata COMMITTED = stored(FORMER, 60, 4, FIRST, SECOND);
 
     private static OffsetAndMetadata stored(UUID topicId, long cursor, int epoch, Progress.Key... keys) {
