@@ -85,8 +85,9 @@ class RestoredKeysTest extends OneBroker {
     /** Each test's last record is that of the other key, so it arrives after any repetition. */
     private List<String> delivered(int count) {
         final List<String> values = new CopyOnWriteArrayList<>();
-        try (Listener unused =
-                cluster.client().listen(ORDERS, "g").orderedByKey().start(message -> values.add(message.value()))) {
+        final Listener listener =
+                cluster.client().listen(ORDERS, "g").orderedByKey().start(message -> values.add(message.value()));
+        try (listener) {
             await("the records", () -> values.size() >= count);
         }
         return values.stream().sorted().toList();
