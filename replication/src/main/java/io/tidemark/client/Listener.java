@@ -156,7 +156,7 @@ public interface Listener extends AutoCloseable {
          * {@code orderedByKey}, a record with a key waits in its own topic instead.
          *
          * <p>A changed delay also applies to the records that are waiting for it. If it is removed, they still get
-         * their attempt, even from a listener without delays.
+         * their attempt, even from a listener without delays. With {@code orderedByKey}, no wait becomes longer.
          *
          * <p>If workers are scarce, new records get at least as much of the workers' time as the retries of each delay.
          * With {@code orderedByKey}, retries begin on at most half of the workers while new records wait.

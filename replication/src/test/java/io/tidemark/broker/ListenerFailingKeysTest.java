@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.DeadLetter;
 import io.tidemark.client.Listener;
+import io.tidemark.client.ListenerStatus;
 import io.tidemark.client.Message;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +18,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Keys that keep failing: many at once, through their delays, and in an outage. */
 @Tag("slow")
@@ -69,6 +73,43 @@ class ListenerFailingKeysTest extends KeysCase {
         awaitCommitted(0, 12);
         assertEquals(List.of("2", "1", "1", "1", "1", "1"), handled);
         assertEquals(List.of(), read("in.g.tidemark-retry"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldServeNewKeysAfterAnOutageThatHasFilledThePartitionWithDelays(boolean isTakenOver) {
+        sendKeys(1, 0, keys(4000));
+        Listener listener = byKey().retryAfter(HOUR).backoff(Duration.ZERO).start(this::failNumbered);
+        await("a full partition", () -> metric("listener.keys.failing") == 3756);
+        if (isTakenOver) {
+            listener.stop();
+            listener.start();
+        }
+        await("a stuck partition", () -> listener.status().state() == ListenerStatus.State.STUCK);
+
+        release.complete(true);
+        awaitFinished(500);
+        assertEquals(3500, listener.waiting());
+    }
+
+    @Test
+    void shouldWakeAKeyAfterTemporaryErrorsAlthoughDelayedKeysAreAlwaysDue() {
+        sendKeys(1, 0, keys(1000));
+        byKey().retryAfter(Duration.ofMillis(1))
+                .temporaryError(ConnectException.class)
+                .start(message -> {
+                    if (keyOf(message).startsWith("k")) {
+                        throw new IOException("down");
+                    } else if (!release.isDone()) {
+                        throw new ConnectException("refused");
+                    }
+                    finish(message);
+                });
+        sendKeys(1, 0, "other");
+        await("all keys", () -> metric("listener.keys.failing") == 1001);
+
+        release.complete(true);
+        awaitFinished(1);
     }
 
     @Test

@@ -20,8 +20,8 @@ final class KeyBudget {
     /** The quick retries of a partition may take this long of all workers. */
     private static final long RETRIES_NS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** Outlasts the gap between two fetches, in which slow retries would take half of the workers. */
-    private static final long BUSY_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    /** The listener is behind if new records have waited for a worker in most of this time. */
+    private static final long BUSY_NS = TimeUnit.SECONDS.toNanos(1);
 
     private final int workers;
     private final long clientSleptMax;
@@ -30,16 +30,22 @@ final class KeyBudget {
     private long shareBytes;
     private int keysMax = Progress.KEYS_MAX;
 
-    /** Until then, new records count as waiting. */
-    private long busyEndNs;
+    /** Grows while new records wait, and shrinks otherwise. */
+    private long busyNs;
+
+    private long lastStepNs;
+    private boolean isBusy;
 
     /** The open keys that sleep or have slept, and the memory of the sleepers' records. */
     private int slept;
 
     private long keptBytes;
 
-    /** A moving average of the time that a retry fails for. One that succeeds counts as 0. */
+    /** A moving average of the time that a failed attempt takes. */
     private long failureNs;
+
+    /** The woken keys that may begin before {@link #nextProbeNs}. */
+    private int credit;
 
     private long nextProbeNs;
     private long successes;
@@ -50,7 +56,7 @@ final class KeyBudget {
         this.workers = workers;
         this.clientSleptMax = heapBytes / HEAP_BYTES_PER_SLEEPER;
         this.clientSlept = clientSlept;
-        this.busyEndNs = nowNs;
+        this.lastStepNs = nowNs;
         this.nextProbeNs = nowNs;
         this.lastSuccessNs = nowNs;
     }
@@ -62,7 +68,9 @@ final class KeyBudget {
      */
     void limit(long bytes, int partitions, long failingKeys, long demand, long nowNs) {
         shareBytes = bytes;
-        busyEndNs = demand > workers ? nowNs + BUSY_NS : busyEndNs;
+        busyNs = Math.max(0, Math.min(BUSY_NS, busyNs + (isBusy ? nowNs - lastStepNs : lastStepNs - nowNs)));
+        isBusy = demand > workers;
+        lastStepNs = nowNs;
         // In an outage, 256 errors for each of 100 partitions would take 100 MiB. So they get as much as the records.
         final long allowed = Math.max(Progress.KEYS_MAX, shareBytes / FAILURE_BYTES);
         final long share = Math.max(1, allowed / Math.max(1, partitions));
@@ -100,16 +108,22 @@ final class KeyBudget {
 
     /**
      * Returns whether a woken key may begin a turn. If each of 10,000 keys times out after 10 s, they could occupy all
-     * of 64 workers for ever. So they get at most half. While new records wait, one begins every 3 s.
+     * of 64 workers for ever. So they get at most half. While the listener is behind, one begins every 3 s. Each
+     * that succeeds lets two more begin, so the retries of a service that only fails at times are not held back.
      */
     boolean mayProbe(long nowNs) {
         return probing.size() < Math.max(1, workers / 2)
-                && (Deadlines.passed(nowNs, busyEndNs) || Deadlines.passed(nowNs, nextProbeNs));
+                && (2 * busyNs < BUSY_NS || credit > 0 || Deadlines.passed(nowNs, nextProbeNs));
     }
 
     void beginProbe(OpenKey key, long nowNs) {
         probing.add(key);
-        nextProbeNs = nowNs + failureNs * PARTS / workers;
+        nextProbeNs = credit > 0 ? nextProbeNs : nowNs + failureNs * PARTS / workers;
+        credit = Math.max(0, credit - 1);
+    }
+
+    void onRecovered(int keys) {
+        credit = Math.min(workers + 1, credit + keys);
     }
 
     void endProbe(OpenKey key) {
@@ -124,8 +138,8 @@ final class KeyBudget {
             successes += handled;
             lastSuccessNs += Deadlines.left(lastSuccessNs, ended.startNs());
         }
-        if (ended.finished() == 0 ? ended.attempts().error() != null : ended.isRetry()) {
-            failureNs = (3 * failureNs + (ended.finished() == 0 ? nowNs - ended.startNs() : 0)) / 4;
+        if (ended.finished() == 0 && ended.attempts().error() != null) {
+            failureNs = (3 * failureNs + nowNs - ended.startNs()) / 4;
         }
     }
 

@@ -38,10 +38,7 @@ final class KeyFailures {
         }
         sleepers.remove(key);
         budget.onEnded(ended, nowNs);
-        final boolean isExcused = settings.deadLetters() != null
-                && !settings.hasDelays()
-                && !settings.holdsCopies()
-                && outage.excuses(key, ended, nowNs);
+        final boolean isExcused = excuses(key, ended, nowNs);
         if (isExcused) {
             ended.attempts().excuse();
         }
@@ -60,6 +57,22 @@ final class KeyFailures {
             search.onTemporaryError(retry.offset());
             pause(key, nowNs);
         }
+    }
+
+    /**
+     * A key begins a delay only if it can sleep. If 256 keys waited for an hour in their places, their partition would
+     * stay blocked for that hour after an outage.
+     */
+    private boolean excuses(OpenKey key, Turn ended, long nowNs) {
+        if (settings.delaysInOrder(ended.records().get(0))) {
+            return ended.attempts().error() != null
+                    && ended.attempts().cause() == Retry.Cause.HANDLER
+                    && !sleepers.hasRoomFor(key);
+        }
+        return settings.deadLetters() != null
+                && !settings.hasDelays()
+                && !settings.holdsCopies()
+                && outage.excuses(key, ended, nowNs);
     }
 
     /** Returns whether a key may sleep without a further attempt. One that has crashed needs that first. */

@@ -11,6 +11,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -119,13 +120,16 @@ final class KeyOrdering implements Ordering {
         }
         keys.search(CrashSearch.afterKeys(stored, settings, nowNs));
         cursor.moveTo(stored.cursor());
-        for (Progress.Key unfinished : stored.keys()) {
+        // If not all can sleep, those with the shortest waits keep their places.
+        final List<Progress.Key> listed = new ArrayList<>(stored.keys());
+        listed.sort(Comparator.comparingLong(key -> -key.waits().dueS()));
+        for (Progress.Key unfinished : listed) {
             final long offset = unfinished.offset();
             final OpenKey key = keys.open(unfinished.hash(), offset, nowNs);
             key.end = cursor.offset();
             key.missFrom(
                     new OffsetAndMetadata(offset, offset == committed.offset() ? committed.leaderEpoch() : -1, ""));
-            key.queue.restore(unfinished.waits(), offset, nowNs);
+            key.queue.restore(unfinished.waits(), offset);
             keys.takeOver(key, stored.keys().size(), nowNs);
         }
         consumer().seek(name, cursor.end());
@@ -402,8 +406,6 @@ final class KeyOrdering implements Ordering {
         }
         OffsetAndMetadata first = cursor.position();
         final List<Progress.Key> unfinished = new ArrayList<>();
-        final long nowNs = context.clock().nanoTime();
-        final long nowMs = context.retries().nowMs();
         boolean isExiting = false;
         for (OpenKey key : keys.all()) {
             final OffsetAndMetadata at = key.firstUnfinished();
@@ -412,8 +414,7 @@ final class KeyOrdering implements Ordering {
             isExiting |= exits;
             if (at != null) {
                 final int crashes = keys.search().crashesToStore(at.offset(), isLast && !exits ? null : turn);
-                unfinished.add(
-                        new Progress.Key(key.hash, at.offset(), crashes, key.queue.waitAt(at.offset(), nowMs, nowNs)));
+                unfinished.add(new Progress.Key(key.hash, at.offset(), crashes, key.queue.waitAt(at.offset())));
                 first = at.offset() < first.offset() ? at : first;
             }
         }

@@ -330,7 +330,7 @@ final class ListenerReport {
         final ListenerStatus.State state;
         if (isOver) {
             state = endFailure == null ? ListenerStatus.State.CLOSED : ListenerStatus.State.FAILED;
-        } else if (current.stream().anyMatch(ListenerStatus.Failure::isStuck)) {
+        } else if (current.stream().anyMatch(ListenerStatus.Failure::stopsPartition)) {
             state = ListenerStatus.State.STUCK;
         } else {
             state = isMember ? ListenerStatus.State.RUNNING : ListenerStatus.State.JOINING;

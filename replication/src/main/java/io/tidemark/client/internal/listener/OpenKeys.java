@@ -129,9 +129,9 @@ final class OpenKeys {
         return open.size() + sleepers.all().size();
     }
 
-    /** Returns whether there is a place for one more key, and room for it in the {@link Progress}. */
+    /** Returns whether there is a place for one more key. */
     boolean mayOpen() {
-        return size() - sleepers.slept() < budget.keysMax() && size() < Progress.KEYS_MAX + Progress.SLEEPERS_MAX;
+        return size() - sleepers.slept() < budget.keysMax();
     }
 
     /** Returns whether there is memory for the error of one more key. */
@@ -214,7 +214,7 @@ final class OpenKeys {
 
     /** Like {@link #update}, for one of so many keys that a former owner has left. */
     void takeOver(OpenKey key, int count, long nowNs) {
-        if (count > Progress.KEYS_MAX) {
+        if (count > Progress.KEYS_MAX && sleepers.slept() < Progress.SLEEPERS_MAX) {
             sleepers.admit(key);
         }
         if (failures.maySleep(key, search)) {

@@ -55,6 +55,10 @@ final class RecordQueue {
     /** See {@link Retry#afterInOrder}. */
     private boolean skipsDelays;
 
+    /** The retry's due time in epoch seconds, converted once, so that it does not change from commit to commit. */
+    private long dueS;
+
+    private long convertedDueNs;
     private volatile @Nullable Head head;
     private volatile long finishedBelow;
 
@@ -144,13 +148,18 @@ final class RecordQueue {
     }
 
     /** Returns what the next owner must know about the first record, which is at the offset. */
-    Progress.Wait waitAt(long offset, long nowMs, long nowNs) {
+    Progress.Wait waitAt(long offset) {
         final Retry failed = retry;
         if (failed == null || failed.offset() != offset) {
             return skipsDelays ? new Progress.Wait(0, 0, true, 0) : Progress.Wait.NONE;
         }
-        // Rounded up, because a delay is a minimum.
-        final long dueS = (nowMs + TimeUnit.NANOSECONDS.toMillis(failed.dueNs() - nowNs) + 2) / 1000 + 1;
+        if (dueS == 0 || convertedDueNs != failed.dueNs()) {
+            convertedDueNs = failed.dueNs();
+            final long leftMs = TimeUnit.NANOSECONDS.toMillis(
+                    convertedDueNs - context.clock().nanoTime());
+            // Rounded up, because a delay is a minimum.
+            dueS = (context.retries().nowMs() + leftMs + 2) / 1000 + 1;
+        }
         return new Progress.Wait(failed.attempts(), failed.delays(), skipsDelays, dueS);
     }
 
@@ -158,7 +167,7 @@ final class RecordQueue {
      * Continues what a former owner has stored about the record at the offset. It waits no longer than its delay now
      * is, even if that owner's clock was an hour ahead.
      */
-    void restore(Progress.Wait wait, long offset, long nowNs) {
+    void restore(Progress.Wait wait, long offset) {
         final Retry known = retry;
         skipsDelays = wait.skipsDelays();
         if (wait.dueS() > 0 && (known == null || known.delays() < wait.delays())) {
@@ -168,6 +177,7 @@ final class RecordQueue {
                     : TimeUnit.MILLISECONDS.toNanos(settings.delaysMs().get(delay));
             final long leftMs =
                     TimeUnit.SECONDS.toMillis(wait.dueS()) - context.retries().nowMs();
+            final long nowNs = context.clock().nanoTime();
             retry = Retry.stored(offset, wait, known, nowNs + Math.min(maxNs, TimeUnit.MILLISECONDS.toNanos(leftMs)));
             retryEpoch = -1;
         }

@@ -132,11 +132,13 @@ final class Sleepers {
 
     /** Returns how long it is until a sleeper is due. */
     long dueInNs(long nowNs) {
-        return Math.min(dueInNs(timed, nowNs), dueInNs(paused, nowNs));
+        return asleep.isEmpty() ? Deadlines.FOREVER_NS : Deadlines.left(nowNs, next().wakeNs);
     }
 
-    private static long dueInNs(NavigableSet<OpenKey> keys, long nowNs) {
-        return keys.isEmpty() ? Deadlines.FOREVER_NS : Deadlines.left(nowNs, keys.first().wakeNs);
+    private OpenKey next() {
+        final boolean isTimed =
+                paused.isEmpty() || (!timed.isEmpty() && BY_DUE_TIME.compare(timed.first(), paused.first()) < 0);
+        return (isTimed ? timed : paused).first();
     }
 
     /** Wakes a key that is due, unless enough are woken. */
@@ -145,7 +147,7 @@ final class Sleepers {
         if (woken.size() >= WOKEN_MAX || dueInNs(nowNs) > 0 || !wokenHoldLessThan(bytesMax)) {
             return null;
         }
-        final OpenKey key = dueInNs(timed, nowNs) == 0 ? timed.first() : paused.first();
+        final OpenKey key = next();
         remove(key);
         key.state = State.WOKEN;
         key.queue.retryAt(nowNs);
@@ -160,6 +162,7 @@ final class Sleepers {
     /** A key has got past a record that kept failing, so others may now. */
     void onRecovered(long nowNs) {
         nextScanNs = nowNs;
+        budget.onRecovered(WOKEN_PER_RECOVERY);
         for (int i = 0; i < WOKEN_PER_RECOVERY && !paused.isEmpty(); i++) {
             final OpenKey key = paused.first();
             paused.remove(key);

@@ -365,7 +365,8 @@ class KeysModelTest {
                     running.remove(key);
                 }
                 if (isStuck(record) || (isDisturbing && random.nextInt(100) < failurePercent)) {
-                    if (settings.hasDelays() && isInLog(record)) {
+                    // Without room to sleep, a key begins no delay.
+                    if (settings.hasDelays() && isInLog(record) && heapBytes > 1 << 20) {
                         long delayMs = settings.delaysMs().get(Math.min(message.attempt(), 3) - 1);
                         dueNs.put(record.offset(), nowNs + MILLISECONDS.toNanos(delayMs));
                     }

@@ -83,7 +83,7 @@ final class Comparison {
                     .filter(each -> each.hasLostRecords() || cut.unlisted().contains(each.name()))
                     .toList();
             if (!doubted.isEmpty()) {
-                lacked.addAll(undeclared(topic, doubted, cut, leaders));
+                lacked.addAll(undeclared(topic, doubted, leaders));
             }
         }
         if (!lacked.isEmpty() && !own.hasGivenUp(point)) {
@@ -104,8 +104,7 @@ final class Comparison {
      * With several brokers, a declared loss follows from an unclean election or a choice of durability, and must not
      * stop the backup. A single broker also declares one by itself, whenever it starts on a snapshot.
      */
-    private static List<String> undeclared(
-            TopicBackup topic, List<PartitionBackup> doubted, ClusterCut cut, Leaders leaders) {
+    private static List<String> undeclared(TopicBackup topic, List<PartitionBackup> doubted, Leaders leaders) {
         final TopicLosses losses = TopicLosses.ask(leaders.context(), topic.name(), topic.id());
         if (losses != null && losses.isDeleted()) {
             // The ends may be those of a new topic of that name, which the next cut follows.
