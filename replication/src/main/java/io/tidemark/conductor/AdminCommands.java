@@ -52,7 +52,7 @@ public final class AdminCommands {
             case ELECT_PREFERRED -> partitions(command, PartitionChanges.Kind.ELECT_PREFERRED);
             case ELECT_UNCLEAN -> partitions(command, PartitionChanges.Kind.ELECT_UNCLEAN);
             case DRAIN_BROKER -> drainBroker(command);
-            case REPLICATION_THROTTLE, DESCRIBE_LOSSES ->
+            case REPLICATION_THROTTLE, DESCRIBE_DELETION ->
                 throw new IllegalArgumentException("not a controller operation: operation=" + operation);
         };
     }

@@ -87,8 +87,8 @@ final class ControlRequests {
         /** Reads or changes the replication throttle, which needs no controller. */
         void throttle(AdminCommand command, Consumer<AdminReply> reply);
 
-        /** Says from this broker's metadata whether a topic was deleted, or has declared a loss. */
-        AdminReply losses(AdminCommand command);
+        /** Says from this broker's metadata whether a topic was deleted. */
+        AdminReply deletion(AdminCommand command);
 
         /** The highest controller epoch seen. */
         long controllerEpoch();
@@ -186,8 +186,8 @@ final class ControlRequests {
         AdminCommand command = AdminCommand.decode(request).withPrincipal(null);
         if (command.operation() == AdminOperation.REPLICATION_THROTTLE.code()) {
             host.throttle(command, result -> reply(connectionId, correlationId, result));
-        } else if (command.operation() == AdminOperation.DESCRIBE_LOSSES.code()) {
-            reply(connectionId, correlationId, host.losses(command));
+        } else if (command.operation() == AdminOperation.DESCRIBE_DELETION.code()) {
+            reply(connectionId, correlationId, host.deletion(command));
         } else {
             submit(connectionId, correlationId, command);
         }

@@ -86,8 +86,8 @@ final class RequestTargets implements ControlRequests.Host {
     }
 
     @Override
-    public AdminReply losses(AdminCommand command) {
-        return LossReplies.of(command, view);
+    public AdminReply deletion(AdminCommand command) {
+        return DeletionReplies.of(command, view);
     }
 
     /** Draws 61 random bits. A counter would repeat ids after a restore, and new batches would look duplicate. */

@@ -16,7 +16,7 @@ public enum AdminOperation {
     ELECT_UNCLEAN(13),
     REPLICATION_THROTTLE(20),
     DRAIN_BROKER(21),
-    DESCRIBE_LOSSES(22);
+    DESCRIBE_DELETION(22);
 
     private static final AdminOperation[] OPERATIONS = values();
 

@@ -23,7 +23,7 @@ public final class AdminSettings {
     /** SPREAD or SEQUENTIAL. */
     public static final String PLACEMENT = "placement";
 
-    /** The message of a reply to {@link AdminOperation#DESCRIBE_LOSSES} for a topic that was deleted. */
+    /** The message of a reply to {@link AdminOperation#DESCRIBE_DELETION} for a topic that was deleted. */
     public static final String DELETED = "deleted";
 
     /** The expected topic id. */

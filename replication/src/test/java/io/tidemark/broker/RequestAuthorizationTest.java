@@ -65,7 +65,7 @@ class RequestAuthorizationTest {
     private static final Map<String, List<String>> NEEDS = Map.ofEntries(
             Map.entry("WRITE TOPIC", List.of("ProduceRequest", "ConditionalProduceRequest")),
             Map.entry("READ TOPIC", List.of("ConsumeRequest", "BarrierRequest", "ProducersRequest")),
-            Map.entry("DESCRIBE TOPIC", List.of("OffsetsRequest", "RecordTimesRequest", "DESCRIBE_LOSSES")),
+            Map.entry("DESCRIBE TOPIC", List.of("OffsetsRequest", "RecordTimesRequest", "DESCRIBE_DELETION")),
             Map.entry(
                     "ADMIN TOPIC",
                     List.of("DeleteRecordsRequest", "CREATE_TOPIC", "ADD_PARTITIONS", "DELETE_TOPIC", "ALTER_TOPIC")),

@@ -495,7 +495,7 @@ class ControlRequestsTest implements ControlRequests.Host {
     }
 
     @Override
-    public AdminReply losses(AdminCommand command) {
+    public AdminReply deletion(AdminCommand command) {
         throw new AssertionError("unexpected: " + command);
     }
 

@@ -257,7 +257,7 @@ final class RequestAuthorization implements InboundConnection.Authorization {
         return switch (operation) {
             case CREATE_TOPIC, ADD_PARTITIONS, DELETE_TOPIC, ALTER_TOPIC -> checkTopic(Right.ADMIN, command.topic());
             case REASSIGN, CANCEL_REASSIGNMENT, ELECT_PREFERRED, ELECT_UNCLEAN -> checkCluster(Right.ADMIN);
-            case DESCRIBE_LOSSES -> checkTopic(Right.DESCRIBE, command.topic());
+            case DESCRIBE_DELETION -> checkTopic(Right.DESCRIBE, command.topic());
             case REPLICATION_THROTTLE, DRAIN_BROKER ->
                 checkCluster(command.settings().isEmpty() ? Right.DESCRIBE : Right.ADMIN);
         };

@@ -11,7 +11,7 @@ import io.tidemark.backup.internal.store.Origins;
 import io.tidemark.backup.internal.store.RestoreMark;
 import io.tidemark.client.Client;
 import io.tidemark.client.TopicDescription;
-import io.tidemark.client.internal.admin.TopicLosses;
+import io.tidemark.client.internal.admin.TopicDeletion;
 import io.tidemark.log.RemoteSummary;
 import io.tidemark.text.LogText;
 import java.util.ArrayList;
@@ -87,7 +87,8 @@ final class IfEmpty {
             return true;
         }
         try (Leaders leaders = new Leaders(client)) {
-            return new Origins(store).readOrNull(targetId) != null && TopicLosses.mayHaveDeletedAny(leaders.context());
+            return new Origins(store).readOrNull(targetId) != null
+                    && TopicDeletion.mayHaveDeletedAny(leaders.context());
         }
     }
 

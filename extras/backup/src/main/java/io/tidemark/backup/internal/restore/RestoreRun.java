@@ -128,12 +128,18 @@ public final class RestoreRun implements ChunkScan.Sink {
         return new Restore.Result(records, lost.stream().limit(LOST_MAX).toList());
     }
 
-    /** A restore needs no right to write to the location. */
+    /** A restore needs no right to write to the location, unless the service compares itself with it at each start. */
     private void storeOrigin(BackupStore store, Origin origin) {
         final Origins origins = new Origins(store);
         try {
             origins.add(plan.targetId(), origin);
         } catch (BackupException e) {
+            if (plan.request().isOnlyIfEmpty() && plan.request().cluster().isEmpty()) {
+                throw new BackupException(
+                        "the restore cannot store which cluster it continues: " + e.getMessage()
+                                + "; make the location writable, or free space there, and start again",
+                        e);
+            }
             LOG.warn(
                     "the restore cannot store which cluster it continues, so if this cluster gets a backup at the same"
                             + " location, later restores will ask for --cluster: {}",

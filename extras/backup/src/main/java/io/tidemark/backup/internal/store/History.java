@@ -177,9 +177,19 @@ public final class History {
         final boolean countsAll = isExclusive && own.originFailure() == null;
         return all().stream()
                 .filter(other -> successorOf(other) == null && (countsAll || areRelated(own, other)))
-                .filter(other -> lacks(own, other))
+                .filter(other -> lacks(own, other) && !hasOutlived(own, other))
                 .findFirst()
                 .orElse(null);
+    }
+
+    /**
+     * A cluster that has made points since another stopped is no old volume, and hides nothing more by its next one.
+     * The check reports the other's records.
+     */
+    private boolean hasOutlived(ClusterBackup own, ClusterBackup other) {
+        final Point last = own.last();
+        final Point otherLast = other.last();
+        return last != null && otherLast != null && last.timeMs() > otherLast.timeMs() && successorOf(own) == null;
     }
 
     /** See {@code Backup.choose}. */

@@ -10,21 +10,17 @@ import io.tidemark.backup.internal.store.PartitionBackup;
 import io.tidemark.backup.internal.store.Point;
 import io.tidemark.backup.internal.store.TopicBackup;
 import io.tidemark.backup.internal.store.WriterSettings;
-import io.tidemark.client.internal.admin.TopicLosses;
+import io.tidemark.client.internal.admin.TopicDeletion;
 import io.tidemark.log.RemoteStoreException;
 import io.tidemark.log.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The rule that a cluster neither starts nor gets a point while its location has records that it lacks, unless somebody
  * has given those up. Otherwise its next point would hide them. Not thread-safe.
  */
 final class Comparison {
-    /** The brokers remember a deletion for seven days. */
-    private static final long DELETION_KNOWN_MS = TimeUnit.HOURS.toMillis(7 * 24 - 1);
-
     /** The cluster has an older state than its location. */
     static final class OlderState extends RuntimeException {
         private static final long serialVersionUID = 1L;
@@ -71,9 +67,9 @@ final class Comparison {
         final List<String> lacked = new ArrayList<>();
         for (Point.Deleted topic : point.deleted()) {
             final boolean isNews = topic.point() == point.offset() && settings.includes(topic.name());
-            if (isNews && topic.extent() > 0 && settings.nowMs() - topic.timeMs() < DELETION_KNOWN_MS) {
-                final TopicLosses losses = TopicLosses.ask(leaders.context(), topic.name(), topic.id());
-                if (losses != null && !losses.isDeleted() && losses.lossEpochs().isEmpty()) {
+            if (isNews && topic.extent() > 0) {
+                final TopicDeletion deletion = TopicDeletion.ask(leaders.context(), topic.name(), topic.id());
+                if (deletion != null && !deletion.isDeleted() && deletion.partitions() == 0) {
                     lacked.add(topic.name());
                 }
             }
@@ -83,7 +79,7 @@ final class Comparison {
                     .filter(each -> each.hasLostRecords() || cut.unlisted().contains(each.name()))
                     .toList();
             if (!doubted.isEmpty()) {
-                lacked.addAll(undeclared(topic, doubted, leaders));
+                lacked.addAll(lackedOf(topic, doubted, leaders));
             }
         }
         if (!lacked.isEmpty() && !own.hasGivenUp(point)) {
@@ -100,31 +96,20 @@ final class Comparison {
         }
     }
 
-    /**
-     * With several brokers, a declared loss follows from an unclean election or a choice of durability, and must not
-     * stop the backup. A single broker also declares one by itself, whenever it starts on a snapshot.
-     */
-    private static List<String> undeclared(TopicBackup topic, List<PartitionBackup> doubted, Leaders leaders) {
-        final TopicLosses losses = TopicLosses.ask(leaders.context(), topic.name(), topic.id());
-        if (losses != null && losses.isDeleted()) {
+    /** A loss that the cluster has declared counts too, because brokers declare one when they start on a snapshot. */
+    private static List<String> lackedOf(TopicBackup topic, List<PartitionBackup> doubted, Leaders leaders) {
+        final TopicDeletion deletion = TopicDeletion.ask(leaders.context(), topic.name(), topic.id());
+        if (deletion != null && deletion.isDeleted()) {
             // The ends may be those of a new topic of that name, which the next cut follows.
             doubted.forEach(partition -> partition.markBehind("the topic was deleted"));
             return List.of();
         }
-        final boolean isAlone = topic.brokers().size() <= 1
-                && leaders.context().agent().view().cluster().brokers().size() <= 1;
-        final List<Integer> epochs = losses == null ? List.of() : losses.lossEpochs();
         final List<String> lacked = new ArrayList<>();
         for (PartitionBackup partition : doubted) {
             final int number = partition.name().partition();
             if (partition.hasLostRecords()) {
-                final boolean isDeclared = losses == null
-                        || (number < epochs.size()
-                                && epochs.get(number) > partition.copy().leaderEpoch());
-                if (isAlone || !isDeclared) {
-                    lacked.add(partition.name().toString());
-                }
-            } else if (losses == null || number < epochs.size()) {
+                lacked.add(partition.name().toString());
+            } else if (deletion == null || number < deletion.partitions()) {
                 partition.markBehind("the cluster's list of topics has left the partition out");
             } else if (partition.copy().endOffset() > 0) {
                 lacked.add(partition.name().toString());

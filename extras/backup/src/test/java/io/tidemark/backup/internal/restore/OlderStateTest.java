@@ -11,7 +11,10 @@ import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupException;
 import io.tidemark.backup.BackupStatus;
+import io.tidemark.backup.Restore;
+import io.tidemark.backup.internal.FaultyStore;
 import io.tidemark.backup.internal.Store;
+import io.tidemark.backup.internal.write.Writer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,6 +129,59 @@ class OlderStateTest {
         run(tuesday);
 
         assertRefused(monday, "[orders-0]");
+        assertRestores("monday", "tuesday");
+    }
+
+    @Test
+    void shouldStillRefuseASnapshotWithoutATopicAfterWeeks() throws InterruptedException, IOException {
+        service.close();
+        final Path monday = service.snapshotOf(first);
+        service.start(first);
+        service.append("payments", "one");
+        service.backUp();
+        service.startBroker(monday);
+        store.advanceClock(Duration.ofDays(30));
+
+        final RuntimeException refusal = assertThrows(RuntimeException.class, () -> {
+            try (Writer writer = store.writer(service.client())) {
+                Store.round(writer);
+            }
+        });
+        assertTrue(refusal.getMessage().contains("[payments]"), refusal::toString);
+    }
+
+    // Release 0.9 let a service back up beside the records of an abandoned trial.
+    @Test
+    void shouldStartAServiceThatHasOutlivedAnUnrelatedBackup() throws InterruptedException {
+        service.startBroker(service.newVolume());
+        service.append("orders", "trial");
+        store.backup().runOnce(service.client());
+        service.startBroker(first);
+        store.backup().runOnce(service.client());
+
+        run(first, "tuesday");
+
+        assertEquals(List.of("monday", "tuesday"), service.records("orders"));
+        assertEquals(1, BackupStatus.read(store.location).get(0).problems().size());
+    }
+
+    @Test
+    void shouldFailTheStartUntilAFullLocationTakesTheOrigin() throws InterruptedException, IOException {
+        final Path second = service.newVolume();
+        service.startBroker(second);
+        try (FaultyStore.Faults faults = new FaultyStore.Faults(store.directory)) {
+            faults.fill();
+            assertFails(
+                    () -> Restore.builder(faults.location())
+                            .ifEmpty()
+                            .plan(service.client())
+                            .run(),
+                    "free space there, and start again");
+        }
+
+        run(second, "tuesday");
+        run(second);
+
         assertRestores("monday", "tuesday");
     }
 

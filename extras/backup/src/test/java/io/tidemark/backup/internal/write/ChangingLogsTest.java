@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.Gap;
 import io.tidemark.backup.Restore;
@@ -139,7 +140,7 @@ class ChangingLogsTest extends OneBroker {
     }
 
     @Test
-    void shouldCopyAgainAfterAnUncleanElection() throws InterruptedException {
+    void shouldCopyAgainOnceAnUncleanElectionIsChosen() throws InterruptedException {
         try (Cluster large = new Cluster(root.resolve("large"), 3);
                 Writer writer = store.writer(large)) {
             large.admin()
@@ -178,12 +179,12 @@ class ChangingLogsTest extends OneBroker {
             assertTrue(round(writer).behind().get(0).reason().contains("below min ISR"));
             assertFalse(renew(writer));
             setMinIsrOfPair(large, 1);
-            assertTrue(round(writer).behind().get(0).reason().contains("copied again"));
-            assertTrue(renew(writer));
-            final BackupDescription renewed = round(writer);
+            final RuntimeException refusal = assertThrows(RuntimeException.class, () -> round(writer));
+            assertTrue(refusal.getMessage().contains("[pair-0]"), refusal::toString);
+            Backup.choose(store.location, large.admin().describeCluster().clusterId());
+            final BackupDescription renewed = store.backup().runOnce(large.client());
 
             assertEquals(List.of(), renewed.behind());
-            assertFalse(renew(writer));
             assertEquals(large.dump("pair"), store.restored(cluster, "pair", renewed));
             assertEquals(beforeLoss, store.restored(cluster, "pair", earlier));
             assertEquals(beforeLoss, store.restored(cluster, "pair", offline));
