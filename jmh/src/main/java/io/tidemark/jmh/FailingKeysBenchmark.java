@@ -69,13 +69,14 @@ public class FailingKeysBenchmark {
         cluster.client().admin().createTopic(NewTopic.builder(ALONE.name()).build());
         cluster.client().admin().createTopic(NewTopic.builder(BESIDE.name()).build());
         String value = "x".repeat(valueBytes);
+        // A failed send makes the read time out.
         try (Producer producer = cluster.client().producer()) {
             for (int i = 0; i < FAILING_KEYS; i++) {
-                producer.send(BESIDE, "gone-" + i, value);
+                producer.send(BESIDE.record("gone-" + i, value), (position, failure) -> {});
             }
             for (int i = 0; i < RECORDS; i++) {
-                producer.send(ALONE, "up-" + i % FAILING_KEYS, value);
-                producer.send(BESIDE, "up-" + i % FAILING_KEYS, value);
+                producer.send(ALONE.record("up-" + i % FAILING_KEYS, value), (position, failure) -> {});
+                producer.send(BESIDE.record("up-" + i % FAILING_KEYS, value), (position, failure) -> {});
             }
         }
     }

@@ -12,8 +12,8 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * Answers DESCRIBE_DELETION. A topic that was deleted and one that a snapshot of the disk never had are both missing, and
- * only the first may leave a backup.
+ * Answers DESCRIBE_DELETION. A topic that was deleted and one that a snapshot of the disk never had are both missing,
+ * and only the first may leave a backup.
  */
 final class DeletionReplies {
     private DeletionReplies() {}
