@@ -350,7 +350,7 @@ class TransactionsTest extends TransactionCase {
 
     @Test
     void shouldNotCommitAfterACallHasThrown() {
-        var oversized = Map.of(new TopicPartition("in", 0), new OffsetAndMetadata(0, "x".repeat(5000)));
+        var oversized = Map.of(new TopicPartition("in", 0), new OffsetAndMetadata(0, "x".repeat(65_536)));
         try (Producer producer = producer("p")) {
             for (Executable call : List.<Executable>of(
                     () -> producer.send("out", 0, null, new byte[17 << 20]).join(),

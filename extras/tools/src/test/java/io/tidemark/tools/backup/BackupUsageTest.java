@@ -51,7 +51,7 @@ final class BackupUsageTest {
             CommandRun.of("backup", "describe", missing, "--check", "1h"), CommandRun.of("backup", "verify", missing)
         }) {
             assertEquals(1, run.exitCode(), run.describe());
-            assertTrue(run.err().contains("the location has no backup"), run.describe());
+            assertTrue(run.err().contains("the backup's directory does not exist"), run.describe());
         }
         assertFalse(Files.exists(Path.of(missing)));
     }

@@ -54,9 +54,10 @@ final class OpenKey {
     boolean isFailing;
     boolean isMissing;
 
-    OpenKey(int hash, RecordQueue queue) {
+    OpenKey(int hash, RecordQueue queue, long nowNs) {
         this.hash = hash;
         this.queue = queue;
+        this.failingSinceNs = nowNs;
     }
 
     /** Notes that the records from a position on must be read again. */

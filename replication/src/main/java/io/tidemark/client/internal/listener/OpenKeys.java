@@ -204,11 +204,10 @@ final class OpenKeys {
     /** Opens a key whose first unfinished record is at the offset. Call {@link #update} once it has its records. */
     OpenKey open(int hash, long offset, long nowNs) {
         final RecordQueue earlier = former.isEmpty() ? null : former.remove(hash);
-        final OpenKey key = new OpenKey(hash, earlier == null ? newQueue.get() : earlier);
+        final OpenKey key = new OpenKey(hash, earlier == null ? newQueue.get() : earlier, nowNs);
         open.put(hash, key);
         key.queue.forgetRetryUnlessAt(offset);
         key.queue.countCrashes(search, offset, nowNs);
-        key.failingSinceNs = nowNs;
         return key;
     }
 

@@ -54,7 +54,7 @@ class KeyBudgetTest {
     private int beginAll() {
         int count = 0;
         for (; budget.mayProbe(nowNs); count++) {
-            budget.beginProbe(new OpenKey(count, null), nowNs);
+            budget.beginProbe(new OpenKey(count, null, nowNs), nowNs);
         }
         return count;
     }

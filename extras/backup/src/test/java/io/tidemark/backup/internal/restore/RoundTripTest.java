@@ -195,9 +195,8 @@ class RoundTripTest extends OneBroker {
         assertEquals(Map.of(), cluster.admin().listConsumerGroupOffsets(RestoreMark.GROUP));
     }
 
-    // The progress says that all records but the first are finished. A restored log may have others at their offsets.
     @Test
-    void shouldLetNoListenerSkipRecordsByTheProgressOfItsKeys() throws InterruptedException {
+    void shouldDeliverOnlyTheUnfinishedKeyOfAListener() throws InterruptedException {
         final Topic<byte[]> orders = Topic.of("orders", ValueCodec.bytes());
         try (Producer producer = cluster.client().producer()) {
             List.of("a", "b", "c")
@@ -216,7 +215,11 @@ class RoundTripTest extends OneBroker {
 
         try (Listener after =
                 cluster.client().listen(orders, "billing").orderedByKey().start(message -> {})) {
-            await("all records", () -> after.status().handled() == 3);
+            await(
+                    "the end",
+                    () -> cluster.committed("billing", "orders") == 3
+                            && after.status().handled() > 0);
+            assertEquals(1, after.status().handled());
         }
     }
 
