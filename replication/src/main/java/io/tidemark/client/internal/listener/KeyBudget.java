@@ -18,7 +18,7 @@ final class KeyBudget {
     private static final int PARTS = 20;
 
     /** The quick retries of a partition may take this long of all workers. */
-    private static final long RETRIES_NS = TimeUnit.MILLISECONDS.toNanos(250);
+    private static final long RETRIES_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /** The listener is behind if new records have waited for a worker in most of this time. */
     private static final long BUSY_NS = TimeUnit.SECONDS.toNanos(1);
