@@ -5,6 +5,7 @@ import io.tidemark.log.io.FileSystem;
 import io.tidemark.log.io.WindowsFileSystem;
 import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.readonly.DirectoryReader;
+import io.tidemark.log.readonly.KeptSegment;
 import io.tidemark.log.runtime.JdkCaches;
 import io.tidemark.log.store.DirectoryLayout;
 import io.tidemark.log.store.LogDirectories;
@@ -23,8 +24,11 @@ import org.agrona.concurrent.NanoClock;
 
 /**
  * Reads a standalone log that another process may be writing; see {@link Log#openReadOnly}. It needs only read
- * permission, takes no lock, maps no file and keeps none open between calls. It stays usable when the writer stops,
- * crashes or restarts. Records are visible once appended, whether or not they are flushed. Thread-safe.
+ * permission, takes no lock and maps no file. It stays usable when the writer stops, crashes or restarts. Records are
+ * visible once appended, whether or not they are flushed. Thread-safe.
+ *
+ * <p>Except on Windows, its tails keep the last segment open. A daemon thread of the default {@link LogRuntime} closes
+ * that file about two seconds after their last call.
  *
  * <p>Methods throw {@link StorageException} if a read fails or the log is corrupt, incomplete, deleted or replaced, and
  * {@link IllegalStateException} after {@link #close()}.
@@ -35,6 +39,7 @@ public final class ReadOnlyLog implements AutoCloseable {
 
     private final Path directory;
     private final DirectoryReader reader;
+    private final KeptSegment kept;
     private final PositionsFile positions;
     private final NanoClock clock;
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -44,6 +49,7 @@ public final class ReadOnlyLog implements AutoCloseable {
         this.clock = clock;
         final FileSystem files = WindowsFileSystem.adapt(fileSystem);
         reader = new DirectoryReader(files, directory, DirectoryLayout.STANDALONE);
+        kept = new KeptSegment(files, LogRuntime.shared().scheduler());
         positions = new PositionsFile(files, directory);
         // Rejects a directory without a log, and records the log's id.
         reader.startOffset();
@@ -78,7 +84,13 @@ public final class ReadOnlyLog implements AutoCloseable {
      * @throws OffsetOutOfRangeException if the offset is below the log start or above its end
      */
     public List<LogRecord> read(long fromOffset, int recordsMax) {
-        try (ReadOnlyTail tail = tail(fromOffset, TailPosition.NOT_BEGUN)) {
+        requireOpen();
+        final DirectoryReader.Page page = reader.readPage(fromOffset, recordsMax, clock.nanoTime());
+        final long generation = page == null ? reader.truncations().generation() : page.generation();
+        try (ReadOnlyTail tail = open(new TailPosition(fromOffset, generation, TailPosition.NOT_BEGUN))) {
+            if (page != null) {
+                tail.startWith(page.batches());
+            }
             return tail.take(recordsMax);
         }
     }
@@ -97,7 +109,8 @@ public final class ReadOnlyLog implements AutoCloseable {
      */
     public ReadOnlyTail tail(long fromOffset) {
         requireOpen();
-        return tail(fromOffset, safeBelowAt(fromOffset));
+        final long safeBelow = safeBelowAt(fromOffset);
+        return open(new TailPosition(fromOffset, reader.truncations().generation(), safeBelow));
     }
 
     /** Returns the {@link TailPosition#safeBelow()} of a reader that is placed at an offset now. */
@@ -107,13 +120,8 @@ public final class ReadOnlyLog implements AutoCloseable {
                 : reader.compaction().safeBelow();
     }
 
-    private ReadOnlyTail tail(long fromOffset, long safeBelow) {
-        requireOpen();
-        return new ReadOnlyTail(
-                this,
-                reader,
-                clock,
-                new TailPosition(fromOffset, reader.truncations().generation(), safeBelow));
+    private ReadOnlyTail open(TailPosition position) {
+        return new ReadOnlyTail(this, reader, reader.newFollower(kept), clock, position);
     }
 
     /**
@@ -138,8 +146,7 @@ public final class ReadOnlyLog implements AutoCloseable {
         final long offset = Long.parseLong(parts.group(1));
         final long safeBelow =
                 offset == 0 ? TailPosition.NOT_BEGUN : Long.parseLong(Objects.requireNonNullElse(parts.group(4), "0"));
-        return new ReadOnlyTail(
-                this, reader, clock, new TailPosition(offset, Long.parseLong(parts.group(2)), safeBelow));
+        return open(new TailPosition(offset, Long.parseLong(parts.group(2)), safeBelow));
     }
 
     String bookmarkOf(TailPosition position) {
@@ -170,6 +177,7 @@ public final class ReadOnlyLog implements AutoCloseable {
     @Override
     public void close() {
         closed.countDown();
+        kept.close();
         reader.close();
         JdkCaches.release();
     }

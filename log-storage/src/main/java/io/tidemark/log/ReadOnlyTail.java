@@ -6,6 +6,7 @@ import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.read.TailPosition;
 import io.tidemark.log.read.TransactionMarkers;
 import io.tidemark.log.readonly.DirectoryReader;
+import io.tidemark.log.readonly.SegmentFollower;
 import io.tidemark.log.segment.Segment;
 import java.time.Duration;
 import java.util.Objects;
@@ -15,35 +16,56 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.NanoClock;
 
 /**
- * Reads a {@link ReadOnlyLog} sequentially, with the results and exceptions of a {@link LogTail}. At the log end it
- * checks the files every 1 to 20 ms. A call may use batches that were read up to 20 ms before it, so it can notice a
- * deletion or truncation that much later. Not thread-safe, except for {@link #close()}.
+ * Reads a {@link ReadOnlyLog} sequentially, with the results and exceptions of a {@link LogTail}. While it waits, it
+ * looks for records every 2 ms, and every 20 ms once none has come for 1.5 s. It relies on a check of the log's files
+ * for 20 ms, so it can notice a deletion or truncation that much later. Not thread-safe, except for {@link #close()}.
  */
 public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
     private static final long PAUSE_MIN_NS = 1_000_000;
-    private static final long REFRESH_NS = 20_000_000;
+    /** A record waits half of this on average. */
+    private static final long LIVELY_PAUSE_NS = 2_000_000;
+    /** How long after a record the pauses stay that short. In a VM, their wake-ups alone can take 2 % of a core. */
+    private static final long LIVELY_NS = 1_500_000_000;
+
+    private static final long REFRESH_NS = DirectoryReader.REFRESH_NS;
     /** At the log end, one read in so many lists the directory, to find a segment that starts after a gap. */
     private static final int READS_PER_LISTING = 100;
     /** A waiting tail otherwise looks only at the end of the last segment. */
-    private static final int PAUSES_PER_READ = 25;
+    private static final long IDLE_READ_NS = 2_000_000_000;
 
     private final ReadOnlyLog log;
     private final DirectoryReader reader;
+    private final SegmentFollower follower;
     private final NanoClock clock;
     private final TransactionMarkers transactions = new TransactionMarkers();
     private final DirectBuffer empty = Buffers.empty();
     private DirectBuffer batches = empty;
     private int batchAt;
-    private long limit;
+    private long limit = Long.MAX_VALUE;
+    /** When the log's files were last read by name. */
     private long readNs;
+    /** When batches were last found, to within 20 ms. */
+    private long foundNs;
+    /** Whether the last read by name has succeeded since the tail was placed, so that the follower may continue it. */
+    private boolean isChecked;
+
+    private boolean hasRead;
     private long truncatedTo = Long.MAX_VALUE;
     private int emptyReads;
 
-    ReadOnlyTail(ReadOnlyLog log, DirectoryReader reader, NanoClock clock, TailPosition position) {
+    ReadOnlyTail(
+            ReadOnlyLog log, DirectoryReader reader, SegmentFollower follower, NanoClock clock, TailPosition position) {
         super(position);
         this.log = log;
         this.reader = reader;
+        this.follower = follower;
         this.clock = clock;
+        foundNs = clock.nanoTime();
+    }
+
+    /** Supplies the first batches, which were read in the generation of the position. */
+    void startWith(DirectBuffer first) {
+        batches = first;
     }
 
     /**
@@ -65,6 +87,7 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
             position.reset(offset, reader.truncations().generation(), log.safeBelowAt(offset));
             truncatedTo = Long.MAX_VALUE;
             emptyReads = 0;
+            isChecked = false;
             discard();
         } finally {
             guard.leave();
@@ -115,20 +138,21 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
         final long timeoutNs = TimeUnit.NANOSECONDS.convert(Objects.requireNonNull(timeout, "timeout"));
         final long startNs = refresh();
         long pauseNs = PAUSE_MIN_NS;
-        while (find() < 0) {
-            long leftNs = timeoutNs - (clock.nanoTime() - startNs);
+        boolean isIdle = false;
+        while (isIdle || find() < 0) {
+            final long leftNs = timeoutNs - (clock.nanoTime() - startNs);
             if (leftNs <= 0) {
                 return false;
             }
-            int pauses = 0;
-            do {
-                log.pause(Math.min(pauseNs, leftNs));
-                pauseNs = Math.min(2 * pauseNs, REFRESH_NS);
-                leftNs = timeoutNs - (clock.nanoTime() - startNs);
-            } while (leftNs > 0
-                    && ++pauses < PAUSES_PER_READ
+            log.pause(Math.min(pauseNs, leftNs));
+            final long nowNs = clock.nanoTime();
+            isIdle = pauseNs < leftNs
+                    && nowNs - readNs < IDLE_READ_NS
                     && !position.isClosed()
-                    && reader.seemsIdleAt(position.offset()));
+                    && (follower.seemsIdleAt(position.offset()) || reader.seemsIdleAt(position.offset()));
+            // A wait for a flush reads all the small files each time, so it backs off at once.
+            final boolean isLively = nowNs - foundNs < LIVELY_NS && (isIdle || !isFlushedOnly);
+            pauseNs = Math.min(2 * pauseNs, isLively ? LIVELY_PAUSE_NS : REFRESH_NS);
         }
         return true;
     }
@@ -161,10 +185,15 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
         try {
             boolean isRead = false;
             while (!nextBuffered()) {
-                isRead = true;
-                if (!readMore()) {
+                discard();
+                if (!follow()) {
+                    isRead = true;
+                    readMore();
+                }
+                if (!hasBatch()) {
                     return -1;
                 }
+                foundNs = readNs;
             }
             if (isRead) {
                 // Taken after decompression, or a large batch would expire before its second record.
@@ -184,10 +213,32 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
         }
     }
 
+    /** Takes what was appended to the open segment, which may be nothing. Returns false if a read by name is needed. */
+    private boolean follow() {
+        final boolean mayFollow = isChecked && (!isFlushedOnly || emptyReads != 0);
+        final DirectBuffer appended = mayFollow ? follower.read(position.offset()) : null;
+        // The clock comes after the read, because the thread may have been stopped before that.
+        if (appended == null || clock.nanoTime() - readNs > REFRESH_NS) {
+            return false;
+        }
+        if (appended.capacity() > 0 && (isFlushedOnly || position.safeBelow() == TailPosition.NOT_BEGUN)) {
+            // Other files have the flushed offset, and the progress of compaction that a first record needs.
+            return false;
+        }
+        batches = appended;
+        return true;
+    }
+
     /** Reads the next batches, and again if a truncation may have removed or replaced them meanwhile. */
-    private boolean readMore() {
-        discard();
+    private void readMore() {
+        isChecked = false;
         while (true) {
+            readNs = clock.nanoTime();
+            if (!skipsLost && hasRead) {
+                // First, so that the checks below also hold for this file. A single page or read needs none.
+                reader.attach(follower);
+            }
+            hasRead = true;
             limit = isFlushedOnly ? reader.flushedOffset() : Long.MAX_VALUE;
             final long safeBelow = position.safeBelow() == TailPosition.NOT_BEGUN && !skipsLost
                     ? reader.compaction().safeBelow()
@@ -195,6 +246,10 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
             try {
                 batches = reader.read(position.offset(), emptyReads != 0);
             } catch (final OffsetOutOfRangeException | CorruptLogException e) {
+                if (e instanceof OffsetOutOfRangeException range && range.offset() > range.logEndOffset()) {
+                    // A truncation removes the records first, and is recorded after that.
+                    requireNotTruncated(reader.preparedTruncations());
+                }
                 if (isSameGeneration()) {
                     throw e;
                 }
@@ -205,7 +260,8 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
                 if (hasBatch() && !skipsLost) {
                     position.onRead(log, safeBelow, reader.compaction().removedBelow());
                 }
-                return hasBatch();
+                isChecked = true;
+                return;
             }
         }
     }
@@ -217,12 +273,22 @@ public final class ReadOnlyTail extends TailLoop implements AutoCloseable {
             return true;
         }
         if (!position.tryEnter(history.generation(), history)) {
-            truncatedTo = position.truncatedTo(history);
-            throw new OffsetOutOfRangeException(
-                    log.toString(), position.offset(), reader.startOffset(), reader.endOffset(), truncatedTo);
+            throw truncated(history);
         }
         emptyReads = 0;
         return false;
+    }
+
+    private void requireNotTruncated(TruncationHistory history) {
+        if (position.truncatedTo(history) != Long.MAX_VALUE) {
+            throw truncated(history);
+        }
+    }
+
+    private OffsetOutOfRangeException truncated(TruncationHistory history) {
+        truncatedTo = position.truncatedTo(history);
+        return new OffsetOutOfRangeException(
+                log.toString(), position.offset(), reader.startOffset(), reader.endOffset(), truncatedTo);
     }
 
     private boolean hasBatch() {

@@ -533,6 +533,21 @@ class BackgroundFlushTest {
     }
 
     @Test
+    void shouldLeaveThePreallocatedPagesOutOfATimedFlush() throws IOException {
+        final LogConfig config = Unflushed.builder()
+                .segmentBytes(1 << 20)
+                .flushInterval(Duration.ofMillis(500))
+                .build();
+        try (LogStore store = open("data", disk, Long.MAX_VALUE)) {
+            final Log log = logWithRangeDue(store, config);
+            maintainForASecond(store);
+            assertEquals(1, disk.rangeForces());
+            assertEquals(log.logEndOffset(), log.flushedOffset());
+            assertEquals(TestBatches.records(log, 0), afterPowerFailure(config));
+        }
+    }
+
+    @Test
     void shouldFailTheLogIfTheFlushOfARangeFails() {
         final LogStore store = open("data", disk, FLUSH_BYTES);
         final Log log = logWithRangeDue(store, LARGE);

@@ -280,6 +280,25 @@ class ReplicaRetentionTest {
     }
 
     @Test
+    void shouldDateRecordsThatWereAppendedJustBeforeATruncation() {
+        interval = Duration.ofDays(1);
+        open("a", LogConfig.UNLIMITED);
+        pass(0);
+        append(log, 0, "kept");
+        append(log, 0, "removed");
+        try (LogSlice lease = new LogSlice()) {
+            // The file is trimmed only after the lease, which changes its modification time.
+            log.read(0, 1, Long.MAX_VALUE, lease);
+            log.truncateTo(1);
+            time.pass(Duration.ofHours(5));
+        }
+        pass(0);
+        pass(1);
+
+        assertEquals(6, hoursAt(0));
+    }
+
+    @Test
     void shouldKeepALeadersAgesExceptForReplacedRecords() {
         open("a", LogConfig.UNLIMITED);
         fill(0, 4);

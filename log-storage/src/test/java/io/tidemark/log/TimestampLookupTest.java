@@ -2,6 +2,7 @@ package io.tidemark.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares timestamp lookups with a list, across restarts and truncations. */
 class TimestampLookupTest {
@@ -177,6 +180,74 @@ class TimestampLookupTest {
             assertEquals(Log.NO_OFFSET, log.offsetForTimestamp(11_001));
             assertEquals(11_000, log.maxTimestamp());
             assertEquals(6, TestBatches.records(log, 0).size());
+        }
+    }
+
+    // A search verifies each batch that it passes, so it would throw if it walked through the run.
+    @Test
+    void shouldSkipARunOfEqualTimestamps() throws IOException {
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
+            appendRun(log, new ArrayList<>(), 10, 600);
+            append(log, 11);
+        }
+        final Path segment = files(directory, ".log").get(0);
+        final byte[] bytes = Files.readAllBytes(segment);
+        bytes[100 * timed(Compression.NONE, 1000, 10).length() + 500] ^= 1;
+        Files.write(segment, bytes);
+
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
+            assertThrows(CorruptLogException.class, () -> log.read(100, 1));
+            assertEquals(600, log.offsetForTimestamp(11));
+            assertEquals(0, log.offsetOfMaxTimestamp(600));
+        }
+    }
+
+    // Newer records hide among old ones, and have no entries of their own in the time index. The last open keeps that
+    // index, and builds the offset index with another interval.
+    @ParameterizedTest
+    @ValueSource(ints = {1, 4096, 100_000, 1 << 20})
+    void shouldFindTheRecordsBetweenLongRuns(int intervalBytes) throws IOException {
+        final LogConfig config =
+                Unflushed.builder().indexIntervalBytes(intervalBytes).build();
+        final List<Long> model = new ArrayList<>();
+        try (Log log = Log.openSingleWriter(directory, config)) {
+            appendRun(log, model, -1, 200);
+            for (int time = 4; time <= 16; time += 4) {
+                appendRun(log, model, time, 1);
+                appendRun(log, model, 0, time);
+                appendRun(log, model, time + 1, 1);
+                appendRun(log, model, time + 2, 300);
+                assertFound(log, model);
+            }
+            log.truncateTo(1000);
+            model.subList(1000, model.size()).clear();
+            appendRun(log, model, 20, 1);
+            appendRun(log, model, 3, 300);
+            appendRun(log, model, 21, 1);
+            assertFound(log, model);
+        }
+        try (Log log = Log.openSingleWriter(directory, config)) {
+            assertFound(log, model);
+        }
+        for (final Path index : files(directory, ".index")) {
+            Files.delete(index);
+        }
+        try (Log log = Log.openSingleWriter(directory, Unflushed.CONFIG)) {
+            assertFound(log, model);
+        }
+    }
+
+    private static void appendRun(Log log, List<Long> model, long timestamp, int count) {
+        for (int i = 0; i < count; i++) {
+            log.append(timed(Compression.NONE, 1000, timestamp));
+            model.add(timestamp);
+        }
+    }
+
+    private static void assertFound(Log log, List<Long> model) {
+        assertFound(log, model.toArray(new Long[0]));
+        for (int end = model.size(); end > 201; end -= 97) {
+            assertEquals(model.indexOf(Collections.max(model.subList(0, end))), log.offsetOfMaxTimestamp(end));
         }
     }
 

@@ -289,7 +289,9 @@ final class SegmentWalk {
             return gaps.mayBeInside()
                     && (!place.isLast() || !isAtEnd(batch) || gaps.mayPrecedeLastBatch(expected, end - 1));
         }
-        if (next.baseOffset() >= end || next.baseOffset() < expected + batch.offsets()) {
+        if (next.baseOffset() >= end
+                || next.baseOffset() < expected + batch.offsets()
+                || (place.isLast() && place.wasKilled() && search.isUnfinishedAppend(next.position(), end))) {
             return next.baseOffset() == end || isBroken || gaps.mayBeInside();
         }
         // One of the two is wrong. It is this one if the next one has no room behind it.

@@ -22,6 +22,7 @@ import org.agrona.DirectBuffer;
  */
 public final class CheckedWalk {
     private static final int PAGE_BYTES = 4096;
+    private static final int LINE_BYTES = 64;
 
     private final LogContext context;
     private final LogSegments segments;
@@ -41,14 +42,15 @@ public final class CheckedWalk {
         long expected = at == 0 ? segment.baseOffset() : BatchDescriptor.baseOffset(buffer, at);
         int previous = BatchOrder.NO_POSITION;
         int prefetched = buffer instanceof FileView ? Integer.MAX_VALUE : -1;
+        final long guessed = Math.min(guessEnd(entry, offset - segment.baseOffset()), size - 1);
         while (at < size) {
             final int bytes = sizeIfInOrder(segment, buffer, at, size, expected);
             if (bytes > 0 && BatchDescriptor.lastOffset(buffer, at) < offset) {
                 previous = at;
                 expected = BatchDescriptor.lastOffset(buffer, at) + 1;
-                if (at > prefetched) {
+                if (at > prefetched && bytes < PAGE_BYTES / 2) {
                     prefetched = at | (PAGE_BYTES - 1);
-                    prefetch(buffer, at, bytes, offset - expected + 1, Math.min(prefetched, size - 1));
+                    prefetch(buffer, at, (int) Math.min(prefetched, guessed));
                 }
                 at += bytes;
             } else if (bytes > 0 && isFound(segment, buffer, previous, at, size, offset)) {
@@ -69,16 +71,21 @@ public final class CheckedWalk {
         return size;
     }
 
+    /** Returns where an offset's record ends if those after an index entry are as long as those before it. */
+    private static long guessEnd(long entry, long relativeOffset) {
+        final int position = OffsetIndex.position(entry);
+        final int indexed = OffsetIndex.relativeOffset(entry);
+        return indexed <= 0 ? 0 : position + Math.min(relativeOffset - indexed + 2, PAGE_BYTES) * (position / indexed);
+    }
+
     /**
-     * Loads the places at which the next headers are if their batches are as long as this one. These cache misses
-     * overlap, whereas the walk takes them in turn. It stays in the batch's page, so it adds no I/O and no fault.
+     * Loads each cache line of a range. These cache misses overlap, whereas the walk takes them in turn. The caller
+     * stays in a page that it has read, so this adds no I/O and no fault.
      */
-    private static void prefetch(DirectBuffer buffer, int at, int bytes, long batchesMax, int lastInPage) {
+    private static void prefetch(DirectBuffer buffer, int from, int last) {
         int sum = 0;
-        long next = (long) at + bytes;
-        for (long i = 0; i < batchesMax && next + BatchDescriptor.BASE_TIMESTAMP <= lastInPage; i++) {
-            sum += buffer.getByte((int) next) + buffer.getByte((int) next + BatchDescriptor.BASE_TIMESTAMP);
-            next += bytes;
+        for (int line = from / LINE_BYTES; line <= last / LINE_BYTES; line++) {
+            sum += buffer.getByte(line * LINE_BYTES);
         }
         if (sum == Integer.MIN_VALUE) {
             // Never true, but the compiler would remove loads that nothing depends on.

@@ -8,7 +8,9 @@ import io.tidemark.log.format.BatchDescriptor;
 import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.segment.BatchOrder;
 import io.tidemark.log.segment.FileView;
+import io.tidemark.log.segment.IndexBuilder;
 import io.tidemark.log.segment.LogView;
+import io.tidemark.log.segment.OffsetIndex;
 import io.tidemark.log.segment.Segment;
 import io.tidemark.log.segment.TimeIndex;
 import java.util.ArrayList;
@@ -91,6 +93,7 @@ final class TimestampSearch {
         final DirectBuffer buffer = batches.buffer;
         final long older = segment.timesForReader().floorBelow(timestamp);
         batches.seek(segment.baseOffset() + (older == TimeIndex.NO_ENTRY || !segment.hasAllTimes() ? 0 : older + 1));
+        batches.skipOlderThan(timestamp);
         while (foundOffset < 0 && batches.hasNext()) {
             final int at = batches.next();
             if (BatchDescriptor.maxTimestamp(buffer, at) < timestamp) {
@@ -111,12 +114,16 @@ final class TimestampSearch {
         final long entry = segment.timesForReader().entryBefore(endOffset - segment.baseOffset());
         final boolean isIndexed =
                 entry != TimeIndex.NO_ENTRY && segment.hasAllTimes() && segment.baseOffset() + entry >= startOffset;
-        if (!isIndexed || !batches.seek(segment.baseOffset() + entry) || !batches.isWhole(batches.position)) {
-            batches.seek(segment.baseOffset());
-        }
         // Of the batches that are wholly in the range, only the one with the best header is decompressed.
         int chosen = BatchOrder.NO_POSITION;
         long chosenTimestamp = BatchDescriptor.NO_TIMESTAMP;
+        if (isIndexed && batches.seek(segment.baseOffset() + entry) && batches.isWhole(batches.position)) {
+            chosen = batches.next();
+            chosenTimestamp = BatchDescriptor.maxTimestamp(batches.buffer, chosen);
+            batches.skipOlderThan(chosenTimestamp + 1);
+        } else {
+            batches.seek(segment.baseOffset());
+        }
         while (batches.hasNext() && chosenTimestamp < maxTimestamp) {
             final int at = batches.next();
             if (batches.isWhole(at) && BatchDescriptor.maxTimestamp(batches.buffer, at) > chosenTimestamp) {
@@ -163,6 +170,27 @@ final class TimestampSearch {
             position = from < endOffset ? walk.seek(segment, buffer, from, size) : size;
             nextOffset = position < size ? BatchDescriptor.baseOffset(buffer, position) : from;
             return hasNext();
+        }
+
+        /**
+         * Skips a run of batches that raise no maximum, and so have no entries in the time index. A batch that does
+         * gets an entry with the next one of the offset index, so it lies shortly before the next time entry. The
+         * margin and the look at the header are for indexes that were built separately, with different intervals.
+         */
+        void skipOlderThan(long timestamp) {
+            final TimeIndex times = segment.timesForReader();
+            // The index ignores negative timestamps, and that of a held segment may be empty.
+            if (timestamp < 0 || timestamp > times.maxTimestamp() || times.isFull() || !segment.hasAllTimes()) {
+                return;
+            }
+            final long base = segment.baseOffset();
+            final long newer = base + Math.min(times.ceiling(timestamp), endOffset - base);
+            final long last = OffsetIndex.position(segment.entryAtOffset(buffer, newer - 1, size));
+            final long entry = segment.entryAtPosition(buffer, last - IndexBuilder.SPARSE_INTERVAL_BYTES, size);
+            final int at = OffsetIndex.position(entry);
+            if (at > position && BatchDescriptor.maxTimestamp(buffer, at) < timestamp) {
+                seek(base + OffsetIndex.relativeOffset(entry));
+            }
         }
 
         boolean hasNext() {

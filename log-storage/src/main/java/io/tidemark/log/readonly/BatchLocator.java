@@ -7,11 +7,13 @@ import io.tidemark.log.layout.LogFile;
 import io.tidemark.log.segment.BatchScanner;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.agrona.DirectBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +21,13 @@ import org.jspecify.annotations.Nullable;
  * current index, and any file may have been replaced, so each candidate is checked against the file. Thread-safe.
  */
 final class BatchLocator {
-    private static final int ENTRIES_MAX = 4096;
+    /** A scan starts with a read of this size. Later ones grow. */
+    static final int FIRST_READ_BYTES = 4096;
+
+    private static final int ENTRIES_MAX = 8192;
+    /** A scan of half as many bytes takes less time than a search of the index file. */
+    private static final int NEAR_BYTES = 64 << 10;
+
     private static final int INDEX_ENTRY_BYTES = 8;
 
     /** A batch boundary, and the lowest offset that a batch there may have. */
@@ -31,6 +39,15 @@ final class BatchLocator {
             return new Seen(at.position(), at.sizeInBytes(), at.baseOffset(), at.lastOffset() + 1, at.storedChecksum());
         }
 
+        static Seen of(DirectBuffer bytes, int index, long position) {
+            return new Seen(
+                    position,
+                    (int) BatchDescriptor.sizeInBytes(bytes, index),
+                    BatchDescriptor.baseOffset(bytes, index),
+                    BatchDescriptor.lastOffset(bytes, index) + 1,
+                    bytes.getInt(index + BatchDescriptor.CRC, ByteOrder.BIG_ENDIAN));
+        }
+
         long end() {
             return position + size;
         }
@@ -38,6 +55,11 @@ final class BatchLocator {
         boolean matches(ByteBuffer bytes, int index) {
             return bytes.getLong(index + BatchDescriptor.BASE_OFFSET) == baseOffset
                     && bytes.getInt(index + BatchDescriptor.CRC) == checksum;
+        }
+
+        /** Whether the file still has this batch's header, which is read into the buffer. */
+        boolean isIn(FileHandle file, ByteBuffer header) throws IOException {
+            return file.read(header.clear(), position) == header.capacity() && matches(header, 0);
         }
     }
 
@@ -60,14 +82,28 @@ final class BatchLocator {
         seen.put(batch.baseOffset(), batch);
     }
 
+    /** Returns the batch of a segment that was seen to end at an offset, without checking the file. */
+    synchronized @Nullable Seen endingAt(long base, long offset) {
+        final Map.Entry<Long, Seen> entry = seen.lowerEntry(offset);
+        return entry != null && entry.getKey() >= base && entry.getValue().nextOffset() == offset
+                ? entry.getValue()
+                : null;
+    }
+
     /** Returns a boundary at or before the first batch that ends above the offset. */
-    Start find(FileHandle file, long base, long limit, long offset) throws IOException {
+    Start find(FileHandle file, long base, long nextBase, long limit, long offset) throws IOException {
         final Start known = fromMemory(file, base, limit, offset);
-        if (known.offset() >= offset) {
+        if (known.offset() >= offset || positionAbove(offset, nextBase, limit) - known.position() <= NEAR_BYTES) {
             return known;
         }
         final Start indexed = fromIndex(file, base, limit, offset);
         return indexed != null && indexed.position() > known.position() ? indexed : known;
+    }
+
+    /** Returns a position in the segment up to which a scan for the offset should have to go at most. */
+    private synchronized long positionAbove(long offset, long nextBase, long limit) {
+        final Map.Entry<Long, Seen> entry = seen.higherEntry(offset);
+        return entry != null && entry.getKey() < nextBase ? entry.getValue().position() : limit;
     }
 
     synchronized Start fromMemory(FileHandle file, long base, long limit, long offset) throws IOException {
@@ -76,9 +112,7 @@ final class BatchLocator {
                 entry != null && entry.getKey() >= base;
                 entry = seen.floorEntry(offset)) {
             final Seen batch = entry.getValue();
-            if (batch.end() <= limit
-                    && file.read(header.clear(), batch.position()) == header.capacity()
-                    && batch.matches(header, 0)) {
+            if (batch.end() <= limit && batch.isIn(file, header)) {
                 return batch.nextOffset() <= offset
                         ? new Start(batch.end(), batch.nextOffset())
                         : new Start(batch.position(), batch.baseOffset());
@@ -111,7 +145,8 @@ final class BatchLocator {
                 }
             }
         }
-        final BatchScanner scanner = new BatchScanner(file, position, limit, true);
+        final BatchScanner scanner =
+                new BatchScanner(file, position, limit, true, ByteBuffer.allocate(FIRST_READ_BYTES));
         return position > 0 && scanner.next() && scanner.lastOffset() == lastOffset
                 ? new Start(position, scanner.baseOffset())
                 : null;

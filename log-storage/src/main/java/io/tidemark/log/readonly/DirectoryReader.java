@@ -17,7 +17,9 @@ import io.tidemark.log.memory.Buffers;
 import io.tidemark.log.readonly.LogFiles.Listing;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -33,7 +35,16 @@ import org.jspecify.annotations.Nullable;
  * not grow with the number of segments.
  */
 public final class DirectoryReader {
+    /** How long a reader relies on a check of the log's files. */
+    public static final long REFRESH_NS = 20_000_000;
+
     private static final int ATTEMPTS_MAX = 100;
+
+    /** Batches, and the generation of the log in which they were read. */
+    public record Page(DirectBuffer batches, long generation) {}
+
+    /** What the small files said, and their {@link LogFiles#stamp} from before they were read. */
+    private record Checked(long timeNs, List<Object> stamp, long generation, long startOffset) {}
 
     /** A result or error. Unless {@code anomaly} is null, the next attempt must find an equal one. */
     private record Outcome<T>(@Nullable String anomaly, Supplier<T> result) {
@@ -57,17 +68,20 @@ public final class DirectoryReader {
     }
 
     private final LogFiles files;
+    private final BatchLocator locator;
     private final SegmentReader reader;
     private final ArchivedRecords archive;
     private final DirectBuffer empty = Buffers.empty();
     private volatile @Nullable Listing latest;
+    private volatile @Nullable Checked checked;
 
     /** The log start on the disk when a read last fell below it. */
     private volatile long localStart;
 
     public DirectoryReader(FileSystem fileSystem, Path dataDirectory, TopicPartition partition) {
         files = new LogFiles(fileSystem, dataDirectory, partition, null);
-        reader = new SegmentReader(fileSystem, files);
+        locator = new BatchLocator(fileSystem, files.directory());
+        reader = new SegmentReader(fileSystem, files, locator);
         archive = new ArchivedRecords(fileSystem, files.directory());
     }
 
@@ -115,6 +129,11 @@ public final class DirectoryReader {
         return unlisted(files::truncations);
     }
 
+    /** Like {@link #truncations}, with one that has begun. That may still fail before it removes a record. */
+    public TruncationHistory preparedTruncations() {
+        return unlisted(files::preparedTruncations);
+    }
+
     /** Returns the progress of compaction, without its times. */
     public CleanerCheckpoint compaction() {
         return unlisted(files::compaction);
@@ -160,6 +179,54 @@ public final class DirectoryReader {
         final Listing known = latest;
         final DirectBuffer batches = known == null ? null : readListed(known, offset, isWaiting);
         return batches != null ? batches : confirmed(listing -> tryRead(listing, offset));
+    }
+
+    /**
+     * Reads about so many records with few system calls, or returns null if that needs a complete {@link #read}.
+     *
+     * <p>It reuses the log start and the generation for up to 20 ms, and only while their files and the log's id file
+     * are the same. The limit is for a start that only the bounds file has, and for keys that come back.
+     */
+    public @Nullable Page readPage(long offset, int records, long nowNs) {
+        final Listing known = latest;
+        final Long base = known == null ? null : known.bases().floor(offset);
+        if (known == null || base == null || records < 1) {
+            return null;
+        }
+        try {
+            Checked facts = checked;
+            if (facts == null || nowNs - facts.timeNs() > REFRESH_NS) {
+                facts = new Checked(nowNs, files.stamp(), files.truncations().generation(), files.startOffset(known));
+                checked = facts;
+            }
+            final long next = Objects.requireNonNullElse(known.bases().higher(base), Long.MAX_VALUE);
+            final DirectBuffer batches = offset < facts.startOffset()
+                    ? empty
+                    : reader.read(base, next, offset, records).batches();
+            if (!facts.stamp().equals(files.stamp())) {
+                checked = null;
+                return null;
+            }
+            // No other file can fill a gap within a closed segment.
+            return batches.capacity() > 0
+                            && (next != Long.MAX_VALUE || BatchDescriptor.baseOffset(batches, 0) <= offset)
+                    ? new Page(batches, facts.generation())
+                    : null;
+        } catch (final IOException e) {
+            return null;
+        }
+    }
+
+    /** Returns a follower for one tail. */
+    public SegmentFollower newFollower(KeptSegment kept) {
+        return new SegmentFollower(files, locator, kept);
+    }
+
+    /** Moves a follower to the last segment that is known. */
+    public void attach(SegmentFollower follower) {
+        final Listing known = latest;
+        follower.attach(
+                known == null || known.bases().isEmpty() ? 0 : known.bases().last());
     }
 
     /** Passes on batches from an offset, at least until one matches. Returns false if the log ends first. */
@@ -228,6 +295,7 @@ public final class DirectoryReader {
             try {
                 final Listing listing = files.list();
                 latest = listing;
+                checked = null;
                 final Outcome<T> outcome = attempt.run(listing);
                 if (outcome.anomaly() == null || outcome.anomaly().equals(previous)) {
                     return outcome.result().get();

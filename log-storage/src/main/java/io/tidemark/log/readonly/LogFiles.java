@@ -25,6 +25,7 @@ import io.tidemark.log.origin.StoreView;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -177,6 +178,21 @@ final class LogFiles {
         final TruncationHistory history = TruncationHistory.read(fileSystem, directory);
         requireSameLog();
         return history;
+    }
+
+    TruncationHistory preparedTruncations() throws IOException {
+        final TruncationHistory history = TruncationHistory.readPrepared(fileSystem, directory);
+        requireSameLog();
+        return history;
+    }
+
+    /** Returns a value that changes when the log is truncated or replaced, or its start is checkpointed. */
+    List<Object> stamp() throws IOException {
+        final Path history = LogFile.TRUNCATIONS.in(directory);
+        return Arrays.asList(
+                fileSystem.exists(history) ? fileSystem.fileKey(history) : null,
+                fileSystem.fileKey(LogFile.LOG_STARTS.in(dataDirectory)),
+                fileSystem.lastModifiedMs(LogFile.PARTITION_METADATA.in(directory)));
     }
 
     CleanerCheckpoint compaction() throws IOException {

@@ -22,8 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Copies valid batches from one segment file to the heap. Keeps no file open between calls. Thread-safe. */
 final class SegmentReader {
-    private static final int READ_BYTES = 256 << 10;
-    private static final int REMEMBER_INTERVAL_BYTES = 1 << 20;
+    static final int READ_BYTES = 256 << 10;
+
+    /** A scan remembers a batch in each of so many parts of a file, because the active segment has no index. */
+    private static final int REMEMBERED_PARTS = 2048;
 
     /**
      * The result of a read.
@@ -45,15 +47,20 @@ final class SegmentReader {
     private final LogFiles files;
     private final BatchLocator locator;
 
-    SegmentReader(FileSystem fileSystem, LogFiles files) {
+    SegmentReader(FileSystem fileSystem, LogFiles files, BatchLocator locator) {
         this.fileSystem = fileSystem;
         this.files = files;
         directory = files.directory();
-        locator = new BatchLocator(fileSystem, directory);
+        this.locator = locator;
     }
 
     /** Reads from the first batch that ends above the offset. An IOException may be due to a concurrent change. */
     Result read(long base, long nextBase, long offset) throws IOException {
+        return read(base, nextBase, offset, Integer.MAX_VALUE);
+    }
+
+    /** The same, but stops at the batch that completes a number of records. */
+    Result read(long base, long nextBase, long offset, int records) throws IOException {
         // Read first, because the marker is removed after the file is trimmed.
         final Path markerPath = directory.resolve(LogFile.TRUNCATED.nameAt(base));
         final TruncationMarker marker =
@@ -61,28 +68,30 @@ final class SegmentReader {
         final Path path = directory.resolve(LogFile.SEGMENT.nameAt(base));
         try (FileHandle file = fileSystem.open(path, FileSystem.OpenMode.READ)) {
             final int limit = (int) Math.min(file.size(), marker == null ? Integer.MAX_VALUE : marker.sizeBytes());
-            final BatchLocator.Start start = locator.find(file, base, limit, offset);
+            final BatchLocator.Start start = locator.find(file, base, nextBase, limit, offset);
             final List<Seen> found = new ArrayList<>();
             // A merged file overlaps the segments that it replaces, until they are deleted in ascending order.
             final Path merge = directory.resolve(LogFile.MERGE.nameAt(base));
-            final boolean isMerging = fileSystem.exists(merge) && !files.isStale(merge);
+            final boolean isMerging = nextBase != Long.MAX_VALUE && fileSystem.exists(merge) && !files.isStale(merge);
             final long endOffset = isMerging ? Long.MAX_VALUE : nextBase;
             final GapCheck gaps = new GapCheck(base, limit, endOffset);
-            final OrderedScanner scanner =
-                    new OrderedScanner(file, (int) start.position(), limit, start.offset(), endOffset, gaps);
-            scan(scanner, offset, found);
+            final ByteBuffer window = ByteBuffer.allocate(BatchLocator.FIRST_READ_BYTES);
+            final OrderedScanner scanner = new OrderedScanner(
+                    new BatchScanner(file, start.position(), limit, true, window), start.offset(), endOffset, gaps);
+            scan(scanner, offset, records, limit, found);
             // Above the recovery point, only unused bytes or a write in progress can follow.
             while (found.isEmpty()
                     && scanner.nextOffset() < offset
                     && (nextBase != Long.MAX_VALUE || scanner.nextOffset() < files.recoveryPoint())
                     && scanner.skipCorruptionBelow(offset)) {
-                scan(scanner, offset, found);
+                scan(scanner, offset, records, limit, found);
             }
             if (!found.isEmpty()) {
                 return new Result(copy(file, path, found), scanner.nextOffset());
             }
-            // The writer stores the base offset last, so a batch with a valid checksum may still have offset 0.
-            final boolean isCorrupt = scanner.isOutOfOrder() && scanner.batch().baseOffset() != 0;
+            final BatchScanner last = scanner.batch();
+            final boolean isCorrupt =
+                    scanner.isOutOfOrder() && !last.isUnfinished(last.position(), scanner.nextOffset());
             final String defect = defect(scanner, file, path, limit);
             return new Result(Buffers.empty(), scanner.nextOffset(), defect, isCorrupt);
         }
@@ -126,21 +135,24 @@ final class SegmentReader {
             final BatchLocator.Start start = locator.fromMemory(file, base, file.size(), offset);
             final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
             file.read(length, start.position() + Long.BYTES);
-            return start.offset() == offset && length.getInt(0) == 0;
+            return start.offset() == offset && length.getInt(0) == 0 && !files.exists(base, LogFile.TRUNCATED.text());
         }
     }
 
-    private void scan(OrderedScanner scanner, long offset, List<Seen> found) throws IOException {
+    private void scan(OrderedScanner scanner, long offset, int records, int limit, List<Seen> found)
+            throws IOException {
+        final int interval = Math.max(BatchLocator.FIRST_READ_BYTES, limit / REMEMBERED_PARTS);
         long bytes = 0;
+        long count = 0;
         Seen last = null;
-        while (bytes < READ_BYTES && scanner.next()) {
+        while (bytes < READ_BYTES && count < records && scanner.next()) {
             last = Seen.of(scanner.batch());
             if (last.nextOffset() > offset) {
                 found.add(last);
                 bytes += last.size();
+                count += Math.min(scanner.batch().recordCount(), last.nextOffset() - offset);
             }
-            if (found.size() == 1
-                    || last.position() / REMEMBER_INTERVAL_BYTES != last.end() / REMEMBER_INTERVAL_BYTES) {
+            if (found.size() == 1 || last.position() / interval != last.end() / interval) {
                 locator.remember(last);
             }
         }

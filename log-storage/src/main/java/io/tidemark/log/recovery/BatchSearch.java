@@ -10,6 +10,7 @@ import io.tidemark.log.format.LostBatch;
 import io.tidemark.log.format.Varint;
 import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.memory.Buffers;
+import io.tidemark.log.segment.BatchOrder;
 import io.tidemark.log.segment.FileWindow;
 import java.io.IOException;
 import java.util.zip.CRC32C;
@@ -89,11 +90,10 @@ public final class BatchSearch {
         if (!readHeader(position)) {
             return true;
         }
-        if (BatchDescriptor.baseOffset(header, 0) != 0) {
-            return false;
-        }
+        final long base = BatchDescriptor.baseOffset(header, 0);
         final long size = BatchDescriptor.sizeInBytes(header, 0);
-        return size == BatchDescriptor.LENGTH_OVERHEAD || (expectedOffset > 0 && at(position + size) == null);
+        return (base == 0 && size == BatchDescriptor.LENGTH_OVERHEAD)
+                || (BatchOrder.isPartlyStored(base, expectedOffset) && at(position + size) == null);
     }
 
     /** Whether the file ends with zeros that are not part of the invalid batch at a position. */

@@ -49,9 +49,11 @@ final class FoundSegment {
         return index != null;
     }
 
-    /** Loads the index, or builds it when its file is invalid. */
+    /** Loads the index. If its file is invalid, builds both, so that they have their entries at the same batches. */
     void load() {
-        index = new Segment(directory, baseOffset, size, null, null, false).index();
+        final Segment segment = new Segment(directory, baseOffset, size, null, null, false);
+        index = segment.index();
+        times = segment.timesInMemory();
     }
 
     /** Builds the indexes from the batches, ignoring their files. */

@@ -55,6 +55,15 @@ public final class BatchOrder {
         return base >= expected && last >= base && (nextBase > last || nextBase <= expected);
     }
 
+    /**
+     * Whether a base offset is the expected one with its last bytes, or all, still zero. An append stores it last, and
+     * the JVM may store an unaligned number byte by byte. So a writer that stops there leaves 0x300 for 0x364.
+     */
+    public static boolean isPartlyStored(long stored, long expected) {
+        final int zeroBits = Long.numberOfTrailingZeros(stored) / Byte.SIZE * Byte.SIZE;
+        return stored != expected && (stored == 0 || stored >>> zeroBits == expected >>> zeroBits);
+    }
+
     /** Whether a whole batch at this position matches its checksum. */
     public static boolean isIntact(DirectBuffer buffer, int at, int limit) {
         final int size = sizeAt(buffer, at, limit);

@@ -140,9 +140,24 @@ public final class BatchScanner {
         return BatchDescriptor.lastOffset(header, 0);
     }
 
-    /** Returns the base offset stored behind the current batch, unchecked, or 0 if the file ends before it. */
+    /** Returns the base offset stored behind the current batch, unchecked, or 0 if none is completely stored. */
     public long nextBaseOffset() throws IOException {
-        return position + size + Long.BYTES > limit ? 0 : window.peekLong(position + size);
+        final long next = position + size;
+        return isUnfinished(next, lastOffset() + 1) ? 0 : longAt(next);
+    }
+
+    /** Whether the base offset at a position is 0, or that of the last batch and only partly stored. */
+    public boolean isUnfinished(long at, long expectedOffset) throws IOException {
+        final long stored = longAt(at);
+        if (stored == 0 || !BatchOrder.isPartlyStored(stored, expectedOffset)) {
+            return stored == 0;
+        }
+        final long length = longAt(at + BatchDescriptor.LENGTH) >>> Integer.SIZE;
+        return longAt(at + BatchDescriptor.LENGTH_OVERHEAD + length) == 0;
+    }
+
+    private long longAt(long at) throws IOException {
+        return at + Long.BYTES > limit ? 0 : window.peekLong(at);
     }
 
     /** Whether compaction has removed records of the current batch. */

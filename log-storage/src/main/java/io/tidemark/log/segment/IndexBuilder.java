@@ -3,7 +3,7 @@ package io.tidemark.log.segment;
 /** Decides which batches of a segment get an entry in its two indexes. Not thread-safe. */
 public final class IndexBuilder {
     /** The interval while index memory is scarce. A lookup then reads more batch headers. */
-    static final int SPARSE_INTERVAL_BYTES = 128 * 1024;
+    public static final int SPARSE_INTERVAL_BYTES = 128 * 1024;
     /** Entries are reported in groups, because the counter is shared among threads. */
     private static final int REPORTED_ENTRIES = 32;
 
@@ -26,7 +26,8 @@ public final class IndexBuilder {
         this.index = index;
         this.times = times;
         this.baseOffset = baseOffset;
-        this.intervalBytes = intervalBytes;
+        // A search by time relies on this limit.
+        this.intervalBytes = Math.min(intervalBytes, SPARSE_INTERVAL_BYTES);
         this.bytesSinceEntry = bytesSinceEntry;
     }
 

@@ -137,8 +137,9 @@ public final class Segment {
      * file, and the caller must retire this one.
      *
      * @param position where it ends, above 0
+     * @param nowMs the time on the store's clock, for records that were appended since the segment was last dated
      */
-    public Segment shortenedTo(int position) {
+    public Segment shortenedTo(int position, long nowMs) {
         // Without a lease, an eviction could give the memory of the indexes to another segment while they are copied.
         final MappedFile lease = acquire();
         if (lease == null) {
@@ -150,7 +151,7 @@ public final class Segment {
             final Segment shorter =
                     new Segment(directory, baseOffset, position, copy, indexes.timesUpTo(position), false);
             // The remaining records keep their age, so that a truncation does not delay their retention.
-            shorter.age.storedBy(position, age.lastMs(position));
+            shorter.age.storedBy(position, age.hasGrownTo(position) ? nowMs : age.lastMs(position));
             file.handOver(shorter.file, position);
             return shorter;
         } finally {
@@ -698,6 +699,11 @@ public final class Segment {
      */
     public OffsetIndex index() {
         return indexes.offsets();
+    }
+
+    /** Like {@link #times()}, but returns null unless that index has been loaded or built. */
+    public @Nullable TimeIndex timesInMemory() {
+        return indexes.timesInMemory();
     }
 
     /** Returns the time index, under the same conditions as {@link #index()}. */

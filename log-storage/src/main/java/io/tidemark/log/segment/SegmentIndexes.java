@@ -92,8 +92,8 @@ final class SegmentIndexes {
                 return existing;
             }
             offsets = rebuilt.index();
-            if (times == null && !isCorrupt) {
-                // Keep an existing time index: it is valid, and the writer may be using it.
+            if ((times == null || segment.isSealed()) && !isCorrupt) {
+                // A search by time needs both from one scan. But keep a time index that the writer may be using.
                 times = rebuilt.times();
             }
             writeBack(rebuilt);

@@ -383,11 +383,23 @@ public final class SegmentWriter {
     }
 
     /**
-     * Returns a reference of the mapping if batches are stored into it, or else null. It covers every size of the
-     * segment that was read before. Thread-safe.
+     * Flushes the segment up to a size that was read before. If batches are stored into the mapping, this leaves out
+     * the preallocated part. An fsync would write those zeros and write-protect their pages, and the appender would
+     * then take a fault on each. Thread-safe.
+     *
+     * @param open the result of {@link Segment#beginForce}
      */
-    public @Nullable MappedFile acquireIfStoring() {
-        return pattern.isStoring() ? segment.acquireWritable() : null;
+    public void force(FileHandle open, int size) throws IOException {
+        final MappedFile stored = pattern.isStoring() ? segment.acquireWritable() : null;
+        if (stored == null) {
+            open.force();
+            return;
+        }
+        try {
+            open.forceRange(stored, size);
+        } finally {
+            stored.release();
+        }
     }
 
     /**
@@ -397,6 +409,23 @@ public final class SegmentWriter {
      * @return false when the memory does not hold what was stored: the disk failed under the mapping
      */
     public boolean store(
+            DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
+            throws IOException {
+        isMapped = chooseMapping(length);
+        return storeWhole(batch, from, length, baseOffset, leaderEpoch, stamp);
+    }
+
+    /**
+     * Like {@link #store}, for a replicated batch that starts above the log end. It takes the channel, because a base
+     * offset that a kill leaves {@linkplain BatchOrder#isPartlyStored partly stored} could pass as one in the gap.
+     */
+    public void storeAfterGap(DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch)
+            throws IOException {
+        isMapped = false;
+        storeWhole(batch, from, length, baseOffset, leaderEpoch, null);
+    }
+
+    private boolean storeWhole(
             DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
             throws IOException {
         final int at = segment.size();
@@ -454,7 +483,6 @@ public final class SegmentWriter {
     private boolean storeAtEnd(
             DirectBuffer batch, int from, int length, long baseOffset, int leaderEpoch, @Nullable AppendTimeStamp stamp)
             throws IOException {
-        isMapped = chooseMapping(length);
         if (isMapped && pattern.isSaturated()) {
             reserve(length);
             return storeMapped(batch, from, length, baseOffset, leaderEpoch, stamp);
@@ -517,7 +545,7 @@ public final class SegmentWriter {
                 at + BatchDescriptor.LENGTH,
                 (stated << Integer.SIZE) | Integer.toUnsignedLong(leaderEpoch),
                 BIG_ENDIAN);
-        // The checksum does not cover the offset. Writing it last means that a crash leaves zero, which recovery
+        // The checksum does not cover the offset. Writing it last means that a crash leaves it too low, which recovery
         // rejects as out of order. The fence prevents reordering.
         VarHandle.releaseFence();
         target.putLong(at + BatchDescriptor.BASE_OFFSET, baseOffset, BIG_ENDIAN);

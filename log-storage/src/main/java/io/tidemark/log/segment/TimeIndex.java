@@ -97,6 +97,12 @@ public final class TimeIndex {
         return lastOffsetWhere(0, timestamp);
     }
 
+    /** Returns the relative offset of the first entry that is not older than the timestamp, or the largest long. */
+    public long ceiling(long timestamp) {
+        final int below = countBelow(0, timestamp);
+        return below == entryCount() ? Long.MAX_VALUE : entries.get(below * SLOTS + 1);
+    }
+
     /** Returns the relative offset of the last entry that is below the given one, or {@link #NO_ENTRY}. */
     public long entryBefore(long relativeOffset) {
         return lastOffsetWhere(1, relativeOffset);

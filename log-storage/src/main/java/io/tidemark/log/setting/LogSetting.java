@@ -29,7 +29,7 @@ public final class LogSetting {
                     + " disk or `retentionBytes`, or is mostly deleted"));
     public static final Setting<Integer> INDEX_INTERVAL_BYTES = add(LOG.define("indexIntervalBytes", 4096)
             .between(1, Integer.MAX_VALUE)
-            .describedAs("Log bytes between entries of the offset index"));
+            .describedAs("Log bytes between entries of the offset index. A value above 128 KiB counts as that"));
     public static final Setting<Integer> INDEX_BYTES = add(LOG.define("indexBytes", 10 << 20)
             .between(LogConfig.INDEX_BYTES_MIN, Integer.MAX_VALUE)
             .describedAs("Maximum size of an index file. A full index rolls the segment"));

@@ -11,8 +11,6 @@ import org.agrona.concurrent.NanoClock;
 
 /** Copies batches from the files of a log that another process may be writing. */
 public final class DirectoryBatches implements BatchSource {
-    private static final long REFRESH_NS = 20_000_000;
-
     private final DirectoryReader reader;
     private final NanoClock clock;
     private final String name;
@@ -49,7 +47,7 @@ public final class DirectoryBatches implements BatchSource {
     @Override
     public long check(long offset, boolean mustBeCurrent) {
         requireOpen.run();
-        if (mustBeCurrent || clock.nanoTime() - checkedNs > REFRESH_NS) {
+        if (mustBeCurrent || clock.nanoTime() - checkedNs > DirectoryReader.REFRESH_NS) {
             if (!reader.stillStartsAt(startOffset)) {
                 startOffset = reader.startOffset();
             }

@@ -1,7 +1,6 @@
 package io.tidemark.log.write;
 
 import io.tidemark.log.io.FileHandle;
-import io.tidemark.log.io.MappedFile;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.segment.LogView;
@@ -181,10 +180,11 @@ public final class BackgroundFlush {
             fsyncsInFlight.incrementAndGet();
         }
         try (file) {
-            if (isRolled) {
-                file.force();
+            final SegmentWriter writer = isRolled ? null : active.writer();
+            if (writer != null && writer.segment() == segment) {
+                writer.force(file, size);
             } else {
-                forceActive(file, segment, size);
+                file.force();
             }
         } catch (final NoSpaceException e) {
             throw new IOException("fsync found no space: file=" + segment.path(), e);
@@ -209,24 +209,6 @@ public final class BackgroundFlush {
                 segments.view().active().closeIfIdle();
             }
             return isRolled;
-        }
-    }
-
-    /**
-     * Leaves out the preallocated part of a segment that is written through its mapping. An fsync would write those
-     * zeros and write-protect their pages, and the appender would then take a fault on each.
-     */
-    private void forceActive(FileHandle file, Segment segment, int size) throws IOException {
-        final SegmentWriter writer = active.writer();
-        final MappedFile mapping = writer != null && writer.segment() == segment ? writer.acquireIfStoring() : null;
-        if (mapping == null) {
-            file.force();
-            return;
-        }
-        try {
-            file.forceRange(mapping, size);
-        } finally {
-            mapping.release();
         }
     }
 

@@ -377,7 +377,9 @@ public final class LogAppender {
             final SegmentWriter writer = writerFor(length, baseOffset, lastOffset);
             appendTimeMs = isStamped ? context.storeClock().wallClock().time() : BatchDescriptor.NO_TIMESTAMP;
             final AppendTimeStamp time = isStamped ? stamp.of(batch, index, length, appendTimeMs, checksum) : null;
-            if (!writer.store(batch, index, length, baseOffset, leaderEpoch, time)) {
+            if (baseOffset != end()) {
+                writer.storeAfterGap(batch, index, length, baseOffset, leaderEpoch);
+            } else if (!writer.store(batch, index, length, baseOffset, leaderEpoch, time)) {
                 throw status.fail("write to mapped memory failed verification", null);
             }
             isPublishing = true;

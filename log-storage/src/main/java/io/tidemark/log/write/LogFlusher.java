@@ -4,6 +4,7 @@ import io.tidemark.log.DiskFullException;
 import io.tidemark.log.StorageException;
 import io.tidemark.log.checkpoint.EpochHistory;
 import io.tidemark.log.checkpoint.LeaderEpochs;
+import io.tidemark.log.io.FileHandle;
 import io.tidemark.log.io.NoDescriptorException;
 import io.tidemark.log.io.NoSpaceException;
 import io.tidemark.log.segment.LogView;
@@ -163,14 +164,14 @@ public final class LogFlusher {
      */
     public void forceUpTo(long upToOffset) throws IOException {
         if (upToOffset > flushPoint.flushedOffset()) {
-            force();
+            force(false);
         }
     }
 
     /** Fails the log before the flush lock is released, because a repeated fsync can falsely succeed. */
-    private int forceOrFail() throws IOException {
+    private int forceOrFail(boolean skipsPreallocated) throws IOException {
         try {
-            return force();
+            return force(skipsPreallocated);
         } catch (final NoDescriptorException e) {
             throw e;
         } catch (final IOException e) {
@@ -178,7 +179,7 @@ public final class LogFlusher {
         }
     }
 
-    private int force() throws IOException {
+    private int force(boolean skipsPreallocated) throws IOException {
         // Read the end first: only a later view is sure to contain all segments below it.
         final long end = segments.view().endOffset();
         final LogView view = segments.view();
@@ -190,7 +191,7 @@ public final class LogFlusher {
             for (int i = Math.min(view.floor(from), view.firstUnsealed()); i < view.segmentCount(); i++) {
                 final Segment segment = view.segment(i);
                 if (segment.baseOffset() < end) {
-                    segment.force();
+                    force(segment, skipsPreallocated && i == view.segmentCount() - 1 ? active.writer() : null);
                     forced++;
                 }
             }
@@ -204,6 +205,18 @@ public final class LogFlusher {
             view.active().closeIfIdle();
         }
         return forced;
+    }
+
+    private static void force(Segment segment, @Nullable SegmentWriter writer) throws IOException {
+        if (writer == null || !segment.equals(writer.segment())) {
+            segment.force();
+            return;
+        }
+        final int size = segment.size();
+        try (FileHandle file = segment.beginForce()) {
+            writer.force(file, size);
+        }
+        segment.setFlushedSize(size);
     }
 
     /** One cycle of the maintenance thread. */
@@ -277,7 +290,7 @@ public final class LogFlusher {
 
     private int forceAll() throws IOException {
         synchronized (status.flushLock()) {
-            return !status.isUsable() ? 0 : forceOrFail();
+            return !status.isUsable() ? 0 : forceOrFail(true);
         }
     }
 
@@ -355,7 +368,7 @@ public final class LogFlusher {
                 return 1;
             }
             try {
-                forceOrFail();
+                forceOrFail(false);
             } catch (final NoDescriptorException e) {
                 active.markParked(true);
                 active.releaseFiles();
@@ -397,7 +410,7 @@ public final class LogFlusher {
         if (writer != null) {
             writer.stop();
         }
-        final long forcedBelow = force() > 0 ? flushPoint.flushedOffset() : Long.MIN_VALUE;
+        final long forcedBelow = force(false) > 0 ? flushPoint.flushedOffset() : Long.MIN_VALUE;
         final LogView view = segments.view();
         for (int i = 0; i < view.segmentCount(); i++) {
             if (view.segment(i).baseOffset() >= forcedBelow) {

@@ -178,7 +178,8 @@ public final class LogTruncation {
             // The trim of an earlier truncation would delete the new marker.
             context.cleanup().cancel(split.path());
             SmallFile.commit(fileSystem, markerOf(split));
-            remaining[kept - 1] = split.shortenedTo(position);
+            remaining[kept - 1] =
+                    split.shortenedTo(position, context.storeClock().nowMs());
         } else if (kept == view.segmentCount()) {
             // The active segment stays whole; what lies after it was preallocated.
             remaining[kept - 1].cut();
