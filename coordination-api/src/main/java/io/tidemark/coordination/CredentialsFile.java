@@ -2,7 +2,7 @@ package io.tidemark.coordination;
 
 import io.tidemark.coordination.internal.support.SystemSeam;
 import io.tidemark.coordination.internal.support.TypedPath;
-import io.tidemark.coordination.internal.support.TypedText;
+import io.tidemark.coordination.internal.support.TypedProperties;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -60,7 +60,7 @@ final class CredentialsFile {
 
     private static Properties load(Path file) {
         try {
-            return TypedText.properties(SystemSeam.readFile(file, Secret.FILE_SIZE_BYTES_MAX));
+            return TypedProperties.parse(SystemSeam.readFile(file, Secret.FILE_SIZE_BYTES_MAX), file);
         } catch (IOException unreadable) {
             throw new IllegalArgumentException(
                     "credentials cannot be read: file=" + file.toAbsolutePath()

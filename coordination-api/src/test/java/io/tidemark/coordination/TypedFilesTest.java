@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.coordination.internal.support.TypedText;
+import io.tidemark.coordination.internal.support.TypedProperties;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -43,7 +43,7 @@ class TypedFilesTest {
         assertEquals("jörg\uFFFD🍐", read.user());
         assertEquals("grün\uFFFD🍐", read.password().reveal());
         assertEquals(Credentials.Method.SASL, read.method());
-        assertEquals(Map.of(), TypedText.properties(mark.getBytes(charset)));
+        assertEquals(Map.of(), TypedProperties.parse(mark.getBytes(charset), Path.of("typed.properties")));
     }
 
     @ParameterizedTest
@@ -51,7 +51,8 @@ class TypedFilesTest {
     void shouldAcceptACommentInAnyEncoding(Charset charset, String comment) {
         String text = "#" + comment + "\na=1\r\n  ! " + comment + "\r\nb=2\n#" + comment;
 
-        assertEquals(Map.of("a", "1", "b", "2"), TypedText.properties(text.getBytes(charset)));
+        assertEquals(
+                Map.of("a", "1", "b", "2"), TypedProperties.parse(text.getBytes(charset), Path.of("typed.properties")));
     }
 
     static Stream<Arguments> undecodableFiles() {
@@ -86,7 +87,9 @@ class TypedFilesTest {
     void shouldNotTakeUtf16WithoutAMarkForOneLongComment() {
         byte[] contents = "# broker\r\nport=1".getBytes(UTF_16LE);
 
-        String message = assertThrows(IllegalArgumentException.class, () -> TypedText.properties(contents))
+        String message = assertThrows(
+                        IllegalArgumentException.class,
+                        () -> TypedProperties.parse(contents, Path.of("typed.properties")))
                 .getMessage();
 
         assertTrue(message.contains("UTF-16 without a byte order mark"), message);

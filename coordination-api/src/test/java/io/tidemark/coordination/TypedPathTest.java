@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.coordination.internal.support.TypedPath;
-import io.tidemark.coordination.internal.support.TypedText;
+import io.tidemark.coordination.internal.support.TypedProperties;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -104,7 +104,7 @@ class TypedPathTest {
         for (String typed : List.of(path, path.replace("\\", "\\\\"))) {
             String text =
                     "# C:\\users\\\r\ndata.directory = " + typed + "\r\ncoordination=local:" + typed + "\r\nport=1";
-            assertEquals(expected, TypedText.properties(text.getBytes(UTF_16)));
+            assertEquals(expected, TypedProperties.parse(text.getBytes(UTF_16), Path.of("typed.properties")));
         }
         Properties stored = new Properties();
         stored.putAll(expected);
@@ -142,6 +142,6 @@ class TypedPathTest {
     }
 
     private static Properties read(String text) {
-        return TypedText.properties(text.getBytes(UTF_8));
+        return TypedProperties.parse(text.getBytes(UTF_8), Path.of("typed.properties"));
     }
 }

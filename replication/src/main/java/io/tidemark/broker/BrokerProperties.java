@@ -67,11 +67,6 @@ final class BrokerProperties {
 
         Map<String, Value> values = given.resolve();
         KafkaAliases.adjust(values);
-        Value rack = values.get("rack");
-        if (rack != null && rack.text().matches(".*\\s#.*|\".*\"|'.*'")) {
-            given.warn("a comment or quotes are part of the rack's name: " + rack.source() + "=" + rack.text()
-                    + "; put a comment on a line of its own, and use no quotes");
-        }
         Value selector = values.get(BrokerSetting.REPLICA_SELECTOR_CLASS.key());
         if (selector != null && !BrokerSetting.isReplicaSelector(selector.text())) {
             values.remove(BrokerSetting.REPLICA_SELECTOR_CLASS.key());

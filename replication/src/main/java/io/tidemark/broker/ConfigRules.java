@@ -20,7 +20,7 @@ final class ConfigRules {
     private static final int RACK_LENGTH_MAX = 255;
 
     /** An IPv6 address has at least two colons, and none after a closing bracket. */
-    private static final String NOT_A_HOST = "[^:]*:[^:]*|.*]:.*|.*[/,\\s].*";
+    private static final String NOT_A_HOST = "[^:]*:[^:]*|.*]:.*|.*[/,#\\s].*";
 
     private final ConfigProblems problems = new ConfigProblems();
 

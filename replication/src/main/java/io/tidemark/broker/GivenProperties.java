@@ -1,6 +1,7 @@
 package io.tidemark.broker;
 
 import io.tidemark.broker.internal.ConfigProblems;
+import io.tidemark.coordination.internal.support.TypedProperties;
 import io.tidemark.text.ConfigKeys;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +32,7 @@ final class GivenProperties {
         Map<String, String> later = ConfigKeys.read(overriding);
         written = ConfigKeys.read(properties);
         written.putAll(later);
+        TypedProperties.checkHostsAndRacks(written);
         overrides = later.keySet();
         unread = new TreeSet<>(written.keySet());
     }

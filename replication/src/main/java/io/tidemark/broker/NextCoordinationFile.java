@@ -4,7 +4,7 @@ import io.tidemark.broker.internal.BrokerSetting;
 import io.tidemark.coordination.CoordinationSecurity;
 import io.tidemark.coordination.internal.UriLogin;
 import io.tidemark.coordination.internal.support.SystemSeam;
-import io.tidemark.coordination.internal.support.TypedText;
+import io.tidemark.coordination.internal.support.TypedProperties;
 import io.tidemark.log.io.SystemFileSystem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ final class NextCoordinationFile {
             return CoordinationSecurity.none();
         }
         try {
-            Properties properties = TypedText.properties(SystemSeam.readFile(file, BYTES_MAX));
+            Properties properties = TypedProperties.parse(SystemSeam.readFile(file, BYTES_MAX), file);
             UriLogin login = UriLogin.of(properties.getProperty(URI, "").strip());
             if (!uri.equals(login.uri())) {
                 throw new IllegalArgumentException("it needs the line " + URI + "=" + uri

@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import io.tidemark.coordination.internal.support.TypedProperties;
 import io.tidemark.text.ConfigKeys;
 import io.tidemark.text.LogText;
 import io.tidemark.text.Unit;
@@ -25,6 +26,7 @@ final class ClientProperties {
     ClientProperties(Properties properties) {
         this.properties = properties;
         this.values = ConfigKeys.read(properties);
+        TypedProperties.checkHostsAndRacks(values);
         this.problems = ClientKeys.problems(values);
     }
 

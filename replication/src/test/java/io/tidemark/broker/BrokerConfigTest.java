@@ -81,6 +81,13 @@ class BrokerConfigTest {
     }
 
     @Test
+    void shouldRejectACommentThatIsJoinedToTheAdvertisedHost() {
+        String message = problems(valid().advertisedHost("db7#east"));
+
+        assertTrue(message.contains("must be one host name or IP address"), message);
+    }
+
+    @Test
     void shouldRequireAnAdvertisedHostWhenTheHostIsAWildcard() {
         String message = problems(valid().host("0.0.0.0"));
 

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.coordination.internal.support.TypedText;
+import io.tidemark.coordination.internal.support.TypedProperties;
 import io.tidemark.security.SecurityConfig;
 import io.tidemark.security.SecurityProtocol;
 import java.nio.file.Path;
@@ -98,15 +98,29 @@ class KafkaPropertiesTest {
         assertFalse(message.contains("hush"), message);
     }
 
-    @Test
-    void shouldWarnOfACommentOrQuotesInTheRack() {
-        for (String rack : new String[] {"a # zone", "\"a\"", "a#1"}) {
-            GivenProperties given = new GivenProperties(
-                    lines(BASE + "zookeeper.connect=zk1:2181/log & broker.rack=" + rack), new Properties());
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '^', textBlock = """
+            rack=north # zone           | rack has a comment
+            rack=north #2nd floor       | rack has a comment
+            rack=north ; zone           | rack has a comment
+            rack= # none                | rack has a comment
+            broker.rack='north'         | broker.rack starts with a quote
+            advertised.host="h1"        | advertised.host starts with a quote
+            kafka.advertised.host=h //x | kafka.advertised.host has a comment
+            host.name=\u201Ch1\u201D    | host.name starts with a quote
+            """)
+    void shouldRejectACommentOrQuotesInAHostOrRack(String line, String expected) {
+        String message = problem(BASE + line);
 
-            assertEquals(rack, BrokerProperties.parse(given).rack());
-            assertEquals(rack.equals("a#1") ? 0 : 1, given.warnings().size(), rack);
-        }
+        assertTrue(message.contains(expected), message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            quoteCharacter = '^',
+            value = {"a#1", "Rack #1", "Rack #12B", "row 7", "jo's"})
+    void shouldAcceptOtherRacks(String rack) {
+        assertEquals(rack, BrokerConfig.from(lines(BASE + "rack=" + rack)).rack());
     }
 
     @Test
@@ -184,6 +198,6 @@ class KafkaPropertiesTest {
     }
 
     private static Properties lines(String text) {
-        return TypedText.properties(text.replace(" & ", "\r\n").getBytes(UTF_8));
+        return TypedProperties.parse(text.replace(" & ", "\r\n").getBytes(UTF_8), Path.of("typed.properties"));
     }
 }

@@ -6,8 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.coordination.internal.support.TypedText;
+import io.tidemark.coordination.internal.support.TypedProperties;
 import io.tidemark.log.Compression;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Properties;
 import org.junit.jupiter.api.Test;
@@ -86,6 +87,6 @@ class ClientPropertiesTest {
     }
 
     private static Properties lines(String text) {
-        return TypedText.properties(text.replace(' ', '\n').getBytes(UTF_8));
+        return TypedProperties.parse(text.replace(' ', '\n').getBytes(UTF_8), Path.of("typed.properties"));
     }
 }

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.util.List;
 import java.util.Properties;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -29,9 +31,13 @@ final class Backslashes {
 
     private Backslashes() {}
 
-    /** Throws {@link IllegalArgumentException} if a line is not text, or a path would take in the next key. */
-    static String escape(List<String> lines) {
-        StringBuilder text = new StringBuilder();
+    /**
+     * Returns each entry with its continuation lines, by the number of its first line.
+     *
+     * @throws IllegalArgumentException if a line is not text, or a path would take in the next key
+     */
+    static SortedMap<Integer, String> escape(List<String> lines) {
+        SortedMap<Integer, String> entries = new TreeMap<>();
         boolean isContinuation = false;
         boolean isPrincipals = false;
         for (int i = 0; i < lines.size(); i++) {
@@ -47,10 +53,10 @@ final class Backslashes {
             if (isPrincipals) {
                 line = SUBJECT_ESCAPE.matcher(line).replaceAll(found -> found.group(1) == null ? "$0" : "\\\\$0");
             }
+            entries.merge(isContinuation ? entries.lastKey() : i + 1, line + "\n", String::concat);
             isContinuation = !isComment && isContinued(line);
-            text.append(line).append('\n');
         }
-        return text.toString();
+        return entries;
     }
 
     private static String escapePath(List<String> lines, int index) {

@@ -20,7 +20,7 @@ public final class TypedPath {
     private static final Pattern HOME = Pattern.compile("~([/\\\\].*)?");
     private static final Pattern WINDOWS_ROOT = Pattern.compile("[A-Za-z]:\\\\|\\\\\\\\");
     private static final Pattern REST_OF_NAME = Pattern.compile(IS_WINDOWS ? "[^/\\\\]*" : "[^/]*");
-    private static final String QUOTE = "[\"'`\u2018\u2019\u201C-\u201E]";
+    static final String QUOTE = "[\"'`\u2018\u2019\u201C-\u201E]";
     private static final String BACKSLASHES = " (java.util.Properties needs each backslash doubled)";
 
     private record Mistake(Pattern pattern, String expected) {

@@ -2,14 +2,12 @@ package io.tidemark.coordination.internal.support;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.CodingErrorAction;
 import java.util.List;
 import java.util.Objects;
-import java.util.Properties;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.commons.io.ByteOrderMark;
@@ -73,23 +71,5 @@ public final class TypedText {
             };
             throw new IllegalArgumentException(where + " " + problem);
         }
-    }
-
-    /**
-     * Parses a properties file. Comments may be in any encoding. Backslashes in a path or a certificate subject need
-     * not be doubled.
-     *
-     * @throws IllegalArgumentException if the file is malformed; the message never quotes its contents
-     */
-    public static Properties properties(byte[] bytes) {
-        String escaped = Backslashes.escape(decode(bytes).lines().toList());
-        Properties properties = new Properties();
-        try {
-            properties.load(new StringReader(escaped));
-        } catch (IOException | IllegalArgumentException malformed) {
-            // Drop the cause: its message may quote the file.
-            throw new IllegalArgumentException("it has a malformed \\u escape (write a backslash as \\\\)");
-        }
-        return properties;
     }
 }
