@@ -22,9 +22,16 @@ final class Internals {
         }
     }
 
-    static void set(Class<?> type, String name, Object owner, Object value) {
+    static void set(Class<?> type, String name, Object owner, @Nullable Object value) {
         try {
             field(type, name).set(owner, value);
+        } catch (IllegalAccessException denied) {
+            throw new CoordinationException(
+                    "this JDK does not let the embedded ZooKeeper set a final field: jdk=" + Runtime.version()
+                            + ", field=" + type.getSimpleName() + "." + name
+                            + "; start the JVM with --enable-final-field-mutation=ALL-UNNAMED, or with the name of"
+                            + " tidemark-coordination-zk's module on the module path",
+                    denied);
         } catch (ReflectiveOperationException missing) {
             throw unsupported(missing);
         }

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -154,7 +155,7 @@ final class MemberFiles extends FileTxnSnapLog {
     @Override
     public synchronized void commit() throws IOException {
         guarded(() -> {
-            super.commit();
+            flush();
             File log = (File) Internals.get(FileTxnLog.class, "logFileWrite", log());
             if (log == null) {
                 return;
@@ -172,6 +173,29 @@ final class MemberFiles extends FileTxnSnapLog {
                 linkedLog = log;
             }
         });
+    }
+
+    /**
+     * Commits without ZooKeeper's fsync, whatever the JVM-wide zookeeper.forceSync says. ZooKeeper fsyncs the streams
+     * in a queue, and closes all but the last, so it gets to see none.
+     */
+    private void flush() throws IOException {
+        FileTxnLog log = (FileTxnLog) log();
+        @SuppressWarnings("unchecked") // The field has that type.
+        var streams = (Queue<FileOutputStream>) Internals.get(FileTxnLog.class, "streamsToFlush", log);
+        // A close of the log, which holds this monitor, must find the streams.
+        synchronized (log) {
+            List<FileOutputStream> open = List.copyOf(streams);
+            streams.clear();
+            try {
+                log.commit();
+            } finally {
+                streams.addAll(open);
+            }
+            while (streams.size() > 1) {
+                streams.remove().close();
+            }
+        }
     }
 
     /** Keeps the unsynced end of the log short, and shows a slow or failing disk while nothing changes. */
@@ -229,8 +253,6 @@ final class MemberFiles extends FileTxnSnapLog {
     /** The signature of {@code save} differs between ZooKeeper's versions, so this replaces the object behind it. */
     private void adoptWriters() {
         linkedLog = null;
-        // This class fsyncs the log, whatever the JVM-wide zookeeper.forceSync says.
-        Internals.set(FileTxnLog.class, "forceSync", log(), false);
         Internals.set(FileTxnSnapLog.class, "snapLog", this, new FileSnap(getSnapDir()) {
             @Override
             public synchronized void serialize(DataTree tree, Map<Long, Integer> sessions, File file, boolean fsync)

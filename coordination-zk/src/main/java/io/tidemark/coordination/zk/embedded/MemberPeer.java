@@ -82,6 +82,7 @@ final class MemberPeer extends QuorumPeer implements Peer {
         this.onFailure = onFailure;
         this.tls = tls;
         if (tls != null) {
+            // The field is final, and only a class in ZooKeeper's package could override createX509Util.
             Internals.set(QuorumPeer.class, "x509Util", this, new TlsPeerSockets(tls));
         }
         // The default opens port 8080 if the host has Jetty.
@@ -224,6 +225,9 @@ final class MemberPeer extends QuorumPeer implements Peer {
         if (leads()) {
             // ZooKeeper does this last. A follower that it has disconnected would hear that it leads, and try to join.
             getElectionAlg().shutdown();
+        }
+        if (tlsPort != null) {
+            tlsPort.beforeShutdown();
         }
         shutdown();
         join(TimeUnit.SECONDS.toMillis(5));

@@ -4,9 +4,7 @@ import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
-import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.ssl.SslHandler;
-import io.netty.util.concurrent.ImmediateEventExecutor;
 import io.tidemark.coordination.internal.TlsCache;
 import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
@@ -24,12 +22,6 @@ final class TlsClientPort {
             (ServerBootstrap) Internals.get(NettyServerCnxnFactory.class, "bootstrap", factory);
 
     TlsClientPort(TlsCache tls) {
-        // ZooKeeper never stops the thread of its own group.
-        Internals.set(
-                NettyServerCnxnFactory.class,
-                "allChannels",
-                factory,
-                new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE));
         ChannelHandler plaintext = bootstrap.config().childHandler();
         bootstrap.childHandler(new ChannelInitializer<Channel>() {
             @Override
@@ -47,6 +39,14 @@ final class TlsClientPort {
         Internals.set(NettyServerCnxnFactory.class, "localAddress", factory, address);
         factory.setMaxClientCnxnsPerHost(connectionsPerHostMax);
         return factory;
+    }
+
+    /**
+     * Makes ZooKeeper's shutdown only stop the event loops, which closes their channels. If it knows of a bound port,
+     * it waits for the channels on a thread that its older versions never stop.
+     */
+    void beforeShutdown() {
+        Internals.set(NettyServerCnxnFactory.class, "parentChannel", factory, null);
     }
 
     /** Stops the event loops, also if the port was never bound. */
