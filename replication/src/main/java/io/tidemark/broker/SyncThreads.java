@@ -51,6 +51,7 @@ final class SyncThreads {
         slots = IntStream.range(0, Math.max(THREADS_MIN, queue.agents().size() / lanes))
                 .mapToObj(number -> new Slot(number, queue.agents().get(number)))
                 .toList();
+        queue.shareDiskAmong(lanes);
         slots.get(0).start();
         queue.wakeUp(number -> number < slots.size() && slots.get(number).wake());
     }

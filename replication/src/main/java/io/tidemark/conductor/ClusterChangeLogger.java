@@ -15,7 +15,6 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.partition.PartitionState;
 import io.tidemark.partition.Replica;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -141,8 +140,8 @@ final class ClusterChangeLogger {
     }
 
     private void isrChanged(String name, PartitionState before, PartitionState after, Map<Integer, String> reasons) {
-        List<Replica> removed = missingFrom(after, before.isr());
-        List<Replica> added = missingFrom(before, after.isr());
+        List<Replica> removed = before.isrMissingFrom(after);
+        List<Replica> added = after.isrMissingFrom(before);
         String change = " from " + ids(before.isr()) + " to " + ids(after.isr());
         String belowMin = after.hasMinIsr()
                 ? ""
@@ -301,13 +300,6 @@ final class ClusterChangeLogger {
 
     private static boolean isIn(Map<Integer, Long> incarnations, Replica process) {
         return incarnations.getOrDefault(process.broker(), -1L) == process.incarnation();
-    }
-
-    private static List<Replica> missingFrom(PartitionState state, List<Replica> members) {
-        return members.stream()
-                .filter(member -> state.isrIncarnation(member.broker()) < 0)
-                .sorted(Comparator.comparingInt(Replica::broker))
-                .toList();
     }
 
     private static String ids(List<Replica> members) {

@@ -9,6 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The follower-side fetch state of a partition. Owned by the progress stage. */
 public final class FollowedPartition {
+    /**
+     * How much a follower appends during one fsync. On a disk that is slower than the link, each fsync would otherwise
+     * take longer than the one before, until the disk counted as stalled (R10).
+     */
+    private static final int BYTES_PER_FSYNC_MAX = 4 << 20;
+
     final PartitionId id;
     final Log log;
     final Object owner;
@@ -46,9 +52,13 @@ public final class FollowedPartition {
     private Durability durability = Durability.REPLICATED;
     private final FollowerReads reads = new FollowerReads();
 
-    /** The state of fetching ahead, where the batches of a reply are appended after the next request. */
+    /** The state of fetching ahead, where the batches of a reply are appended or fsynced after the next request. */
     static final class Ahead {
-        /** The start of such batches in the current reply. */
+        /** The leader's high watermark in this epoch, as of its last reply with records. */
+        long leaderHighWatermark = Log.NO_OFFSET;
+        /** The bytes received since the last fsync ended. */
+        long bytesSinceFsync;
+        /** The start of the current reply's batches that are still to be appended. */
         long deferredStart;
         /** Their end, or {@link Log#NO_OFFSET} if there are none. */
         long deferredEnd = Log.NO_OFFSET;
@@ -93,6 +103,7 @@ public final class FollowedPartition {
     /** Ends all waits and drops any deferred batches. The epoch is -1 if the partition is no longer followed. */
     void beginEpoch(int epoch) {
         leaderEpoch = epoch;
+        ahead.leaderHighWatermark = Log.NO_OFFSET;
         ahead.deferredEnd = Log.NO_OFFSET;
         backingOff = false;
         backOffNs = 0;
@@ -101,6 +112,7 @@ public final class FollowedPartition {
 
     /** Resumes a partition that was waiting for an fsync. */
     public void onFlushed() {
+        ahead.bytesSinceFsync = 0;
         if (held && leader != null) {
             held = false;
             leader.enqueue(this);
@@ -111,10 +123,22 @@ public final class FollowedPartition {
         durability = required;
     }
 
-    /** Returns whether a fetch from the log end would acknowledge records that must be fsynced first. */
+    /**
+     * Returns whether the log ends below the leader's high watermark. A fetch from there can neither commit a record
+     * nor make this replica join the ISR (R7a).
+     */
+    public boolean isCatchingUp() {
+        return log.logEndOffset() < ahead.leaderHighWatermark;
+    }
+
+    /**
+     * Returns whether a fetch from the log end would acknowledge records that must be fsynced first. A replica that is
+     * catching up waits only if the disk is behind.
+     */
     boolean needsFsyncBeforeFetch() {
         long logEndOffset = log.logEndOffset();
-        return durability.promised(logEndOffset, log.flushedOffset()) < logEndOffset;
+        return (!isCatchingUp() || ahead.bytesSinceFsync >= BYTES_PER_FSYNC_MAX)
+                && durability.promised(logEndOffset, log.flushedOffset()) < logEndOffset;
     }
 
     public void setDiskFull(boolean isFull) {

@@ -126,6 +126,8 @@ final class ReplyApplier {
             // detect missing records.
             return true;
         }
+        partition.ahead.leaderHighWatermark = p.highWatermark();
+        partition.ahead.bytesSinceFsync += p.payloadLength();
         if (p.firstAgeMs() > 0) {
             partition.log.replica().retention().beginSegment();
         }

@@ -1,5 +1,6 @@
 package io.tidemark.partition;
 
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -139,6 +140,14 @@ public record PartitionState(
     /** Returns the incarnation of the broker's ISR entry, or -1. */
     public long isrIncarnation(int broker) {
         return incarnationIn(isr, broker);
+    }
+
+    /** Returns the members of this ISR whose brokers are not in the other state's ISR, by broker id. */
+    public List<Replica> isrMissingFrom(PartitionState other) {
+        return isr.stream()
+                .filter(member -> other.isrIncarnation(member.broker()) < 0)
+                .sorted(Comparator.comparingInt(Replica::broker))
+                .toList();
     }
 
     /** Returns the incarnation of the broker's ELR entry, or -1. */

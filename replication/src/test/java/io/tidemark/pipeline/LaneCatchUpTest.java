@@ -44,6 +44,7 @@ class LaneCatchUpTest {
 
     private UnaryOperator<FakeNetwork.Sent> onData = UnaryOperator.identity();
     private Runnable onFetchAhead = () -> {};
+    private String value = VALUE;
 
     @BeforeEach
     void start() {
@@ -92,12 +93,46 @@ class LaneCatchUpTest {
     }
 
     @Test
-    void shouldAcknowledgeOnlyFsyncedRecordsOfAnFsyncedTopic() {
-        fallBehind(Durability.FSYNCED, 10);
-        onFetchAhead = () -> cluster.node(3).syncs = false;
-        assertEquals("0 2 2>4", catchUp());
-        onFetchAhead = () -> {};
+    void shouldCopyBesideItsFsyncsAndJoinOnlyAfterThem() {
+        PartitionId pid = fallBehind(Durability.FSYNCED, 10);
+        cluster.node(3).syncs = false;
+        assertEquals("0 2 2>4 4>6 6>8", catchUp());
+        assertEquals(10, cluster.node(3).log(pid).logEndOffset());
+        assertEquals(2, cluster.state(pid).isr().size());
         cluster.node(3).syncs = true;
+        cluster.run();
+        assertCaughtUp();
+    }
+
+    @Test
+    void shouldWaitForADiskThatIsSlowerThanTheLink() {
+        value = "v".repeat(60 << 10);
+        PartitionId pid = fallBehind(Durability.FSYNCED, 100);
+        cluster.node(3).syncs = false;
+        catchUp();
+        // 69 batches reach 4 MiB, and one more was requested before they did.
+        assertEquals(70, cluster.node(3).log(pid).logEndOffset());
+        cluster.node(3).syncs = true;
+        cluster.run();
+        assertCaughtUp();
+    }
+
+    @Test
+    void shouldFsyncFourCatchUpsAtOnceAndACommitBesideThem() {
+        for (int i = 0; i < 6; i++) {
+            fallBehind(Durability.FSYNCED, 10);
+        }
+        LaneNode follower = cluster.node(3);
+        follower.syncs = false;
+        catchUp();
+        cluster.network.intercept(sent -> sent);
+        PartitionId inSync = cluster.create(pids.size(), 1, Durability.FSYNCED, 1, 3);
+        produce(inSync, 1);
+
+        assertEquals(4 + 1, follower.runSyncs(0));
+        assertEquals(1, follower.log(inSync).flushedOffset());
+
+        follower.syncs = true;
         cluster.run();
         assertCaughtUp();
     }
@@ -169,7 +204,7 @@ class LaneCatchUpTest {
         client.connect("node1", cluster.node(1).transport().port());
         cluster.run();
         for (int i = 0; i < records; i++) {
-            client.produce(pid, cluster.state(pid).leaderEpoch(), AcksCode.ALL, VALUE);
+            client.produce(pid, cluster.state(pid).leaderEpoch(), AcksCode.ALL, value);
             cluster.run();
         }
     }
@@ -196,8 +231,11 @@ class LaneCatchUpTest {
     private void onFetch(FetchRequestDecoder.PartitionsDecoder fetch) {
         PartitionId pid = pids.get(fetch.partition());
         Log log = cluster.node(3).log(pid);
+        long end = log.logEndOffset();
+        boolean isBehind = end < cluster.node(1).log(pid).logEndOffset();
         assertEquals(
-                cluster.state(pid).durability().promised(log.logEndOffset(), log.flushedOffset()), fetch.fetchOffset());
+                isBehind ? end : cluster.state(pid).durability().promised(end, log.flushedOffset()),
+                fetch.fetchOffset());
         boolean isAhead = fetch.readOffset() != fetch.fetchOffset();
         if (fetch.partition() == 0) {
             fetches.add(fetch.fetchOffset() + (isAhead ? ">" + fetch.readOffset() : ""));

@@ -157,17 +157,20 @@ public final class LiveMove {
 
     private Txn markTarget() {
         StoreMarker marker = new StoreMarker(StoreMarker.Kind.IMPORTING, clusterId, operation, source.name());
-        Txn.Builder txn = StoreFence.mark(targetKeys, sourceKeys, marker, MetadataKeys.CLUSTER_ID);
-        targetKeys.find(MetadataKeys.BROKER_IDS).ifPresent(fence -> txn.delete(fence.key(), fence.version()));
-        return txn.build();
+        return StoreFence.mark(targetKeys, sourceKeys, marker, MetadataKeys.CLUSTER_ID)
+                .build();
     }
 
-    /** A registration from an earlier move looks like a broker that has joined, but no lease depends on it. */
+    /**
+     * A registration from an earlier move looks like a broker that has joined, but no lease depends on it. The fence
+     * that ends such a move would keep all brokers out, and its command can write it until the target is marked.
+     */
     private CompletableFuture<Boolean> removeLeftovers() {
         return target.readAll().thenCompose(read -> {
             targetKeys = read;
             List<Entry> leftovers = read.entries().values().stream()
-                    .filter(entry -> entry.ownerSessionId().isPresent())
+                    .filter(entry ->
+                            entry.ownerSessionId().isPresent() || entry.key().equals(MetadataKeys.BROKER_IDS))
                     .limit(LEFTOVERS_PER_TXN)
                     .toList();
             if (leftovers.isEmpty()) {

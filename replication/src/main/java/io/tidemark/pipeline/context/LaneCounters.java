@@ -1,5 +1,6 @@
 package io.tidemark.pipeline.context;
 
+import io.tidemark.partition.PartitionState;
 import java.util.Collection;
 import java.util.Map;
 import java.util.TreeMap;
@@ -50,12 +51,14 @@ public final class LaneCounters {
         return metrics;
     }
 
-    public AtomicLong isrShrinks() {
-        return isrShrinks;
-    }
-
-    public AtomicLong isrGrows() {
-        return isrGrows;
+    /**
+     * Counts the ISR change, if any, that leads to a state in which this broker is the leader. The end of a
+     * reassignment is no shrink, or draining a broker would raise the alerts for followers that fall behind.
+     */
+    public void onLeadersState(PartitionState before, PartitionState after) {
+        boolean hasShrunk = before.isrMissingFrom(after).stream().anyMatch(member -> after.isReplica(member.broker()));
+        add(isrShrinks, hasShrunk ? 1 : 0);
+        add(isrGrows, after.isrMissingFrom(before).isEmpty() ? 0 : 1);
     }
 
     public AtomicLong logTruncations() {

@@ -318,15 +318,16 @@ public final class ProgressStage {
         Replica self = partition.append.self();
         partition.followed.reads().setInSync(state.isInIsr(self.broker(), self.incarnation()));
         markChanged(partition);
+        // A new epoch can change the ISR too, as when a follower whose log has failed takes itself out (R7f).
+        if (before != null && event.stateChange.role() == PartitionRole.LEADER) {
+            context.counters().onLeadersState(before, state);
+        }
         if (event.stateChange.isNewRole()) {
             beginRole(partition, event.stateChange.role(), state);
             return;
         }
         PartitionLeader leader = partition.progress.leader();
         if (leader != null && before != null) {
-            int change = state.isr().size() - before.isr().size();
-            LaneCounters.add(context.counters().isrGrows(), change > 0 ? 1 : 0);
-            LaneCounters.add(context.counters().isrShrinks(), change < 0 ? 1 : 0);
             leader.onStateCommitted(state, nowNs);
         } else if (before != null && state.isr().size() < before.isr().size()) {
             // Fetch even if the partition is idle, so that a follower removed by mistake can rejoin.

@@ -101,6 +101,7 @@ public final class SyncAgent implements Agent {
             if (isRetrying) {
                 return false;
             }
+            queue.endFsync(partition);
         }
         completed = partition;
         taken = null;

@@ -7,6 +7,7 @@ import io.tidemark.pipeline.state.LanePartition;
 import io.tidemark.pipeline.state.Truncation;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.agrona.concurrent.NanoClock;
@@ -26,6 +27,9 @@ public final class SyncQueue {
     /** One for each bit of {@link #busy}. */
     static final int AGENTS = Integer.SIZE;
 
+    /** How many fsyncs for catch-ups a broker runs at once. Fewer leave a disk of 125 MB/s partly idle. */
+    private static final int CATCH_UPS_MAX = 4;
+
     private final BoundedQueue<LanePartition> requests = new BoundedQueue<>(QUEUE_MAX);
     /** Raised after a request is in the queue, so it can be -1 for a moment. */
     private final AtomicInteger queued = new AtomicInteger();
@@ -37,6 +41,10 @@ public final class SyncQueue {
     private volatile IntPredicate wakeUp = number -> number == 0;
     /** The partition whose request is for its {@link Truncation}. Set by the lane, and cleared by the agent. */
     private volatile @Nullable LanePartition truncating;
+    /** The partitions whose requests are for a catch-up. Set by the lane, and cleared by the agents. */
+    private final AtomicReferenceArray<@Nullable LanePartition> catchingUp = new AtomicReferenceArray<>(CATCH_UPS_MAX);
+    /** How many of those places this lane uses. */
+    private volatile int catchUpTurns = CATCH_UPS_MAX;
 
     public SyncQueue(String name, LaneProxy lane, NanoClock clock) {
         agents = IntStream.range(0, AGENTS)
@@ -55,6 +63,11 @@ public final class SyncQueue {
      */
     public void wakeUp(IntPredicate task) {
         wakeUp = task;
+    }
+
+    /** Divides the turns for catch-ups among so many lanes, with at least one each. Call before the lane runs. */
+    public void shareDiskAmong(int lanes) {
+        catchUpTurns = (CATCH_UPS_MAX + lanes - 1) / lanes;
     }
 
     public LatencyRecorder latency() {
@@ -80,6 +93,20 @@ public final class SyncQueue {
             return true;
         }
         truncating = null;
+        return false;
+    }
+
+    /** Like {@link #offer}, for a replica that is catching up. Also returns false while enough others have a turn. */
+    boolean offerCatchUp(LanePartition partition) {
+        for (int i = 0; i < catchUpTurns; i++) {
+            if (catchingUp.compareAndSet(i, null, partition)) {
+                if (offer(partition)) {
+                    return true;
+                }
+                catchingUp.set(i, null);
+                return false;
+            }
+        }
         return false;
     }
 
@@ -127,6 +154,13 @@ public final class SyncQueue {
 
     void endTruncation() {
         truncating = null;
+    }
+
+    /** Ends the partition's turn, if its fsync was for a catch-up. */
+    void endFsync(LanePartition partition) {
+        for (int i = 0; i < CATCH_UPS_MAX; i++) {
+            catchingUp.compareAndSet(i, partition, null);
+        }
     }
 
     /** The monitor makes the agents the one writer that the recorder allows. */

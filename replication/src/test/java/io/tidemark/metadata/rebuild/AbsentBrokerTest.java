@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** R40, R41: brokers 1 and 2 repair the store without broker 3, which returns later. */
 class AbsentBrokerTest {
@@ -224,6 +225,29 @@ class AbsentBrokerTest {
                 List.of("t-0: broker 1 has 9 records from offset 0 that cannot be compared with the chosen log,"
                         + " because compaction or retention has left no sampled batch in both"),
                 plan.risks());
+    }
+
+    /** A missing directory looks the same whether it was empty, or had the late broker's records. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldTakeAReplicaWithoutALogForAPossibleCopyOfALateTail(boolean hasLog) {
+        Layout layout = Layout.RESUMED;
+        store.put(TOPIC_KEY, MetadataJson.encode(layout.topic));
+        store.put(STATE_KEY, MetadataJson.encode(layout.state));
+        store.put(MetadataKeys.brokerIncarnation(ABSENT), MetadataJson.encodeNumber(1));
+        Optional<ReplicaMetadata> saved = Optional.of(new ReplicaMetadata(layout.topic, layout.state));
+        LogSummary empty = new LogSummary("t", ID, List.of(), 0, 0, "", saved, List.of());
+        inventories.add(inventory(1, List.of(empty)));
+        inventories.add(inventory(2, hasLog ? List.of(empty) : List.of()));
+        store.putAll(RebuildPlanner.repair(inventories, store, Map.of(), 0).values());
+        assertTrue(state().loss().isNone());
+
+        LogSummary longer = new LogSummary("t", ID, List.of(new EpochStart(0, 0)), 2, 0, "", saved, List.of());
+        inventories.add(inventory(ABSENT, List.of(longer)));
+        Amendment amendment = new Amendment(inventories, Set.of(ABSENT), store, ABSENT, Set.of());
+        store.putAll(amendment.plan(Set.of(), 0).values());
+
+        assertEquals(hasLog, state().loss().isNone());
     }
 
     @Test

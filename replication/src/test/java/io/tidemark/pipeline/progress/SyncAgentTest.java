@@ -22,6 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SyncAgentTest {
@@ -95,6 +96,21 @@ class SyncAgentTest {
         List.copyOf(woken).forEach(SyncAgentTest::runUntilIdle);
         assertEquals(count, woken.stream().mapToLong(SyncAgent::replies).sum());
         assertTrue(queue.agents().stream().noneMatch(SyncAgent::isBusy));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 4", "2, 2", "3, 2", "4, 1", "64, 1"})
+    void shouldDivideTheTurnsForCatchUpsAmongTheLanes(int lanes, int turns) {
+        SyncQueue queue = queue(64);
+        queue.shareDiskAmong(lanes);
+        for (int round = 0; round < 2; round++) {
+            for (int i = 0; i < turns; i++) {
+                assertTrue(queue.offerCatchUp(partition()));
+            }
+            assertFalse(queue.offerCatchUp(partition()));
+            queue.wakeNext();
+            runUntilIdle(queue.agents().get(0));
+        }
     }
 
     @Test

@@ -88,7 +88,8 @@ final class CommitRules {
                         "a follower's high watermark is above every leader's: committedEnd=" + model.committedEnd()
                                 + ", " + mirror.text(view));
             }
-            int epoch = elected != null ? elected.leaderEpoch() : leads ? view.leaderEpoch() : mirror.epoch;
+            int epoch =
+                    elected != null ? elected.leaderEpoch() : leads ? epochOfCommit(model, mirror, view) : mirror.epoch;
             // A new leader keeps its stored high watermark, which an earlier commit has justified.
             boolean isStored = leads && entered && highWatermark <= mirror.highWatermarkMax;
             if (!(isStored && model.isRegained(mirror, highWatermark))) {
@@ -115,6 +116,15 @@ final class CommitRules {
         mirror.highWatermark = highWatermark;
         mirror.highWatermarkMax = Math.max(mirror.highWatermarkMax, highWatermark);
         handovers.check(model);
+    }
+
+    /** A leader can commit, and begin its next epoch in the same step. */
+    private int epochOfCommit(PartitionModel model, Mirror before, ReplicaView view) {
+        boolean isEarlier = before.epoch != view.leaderEpoch()
+                && before.role.equals("LEADER")
+                && before.incarnation == view.incarnation()
+                && !whyNotIn(model, view.leaderEpoch(), before, view).isEmpty();
+        return isEarlier ? before.epoch : view.leaderEpoch();
     }
 
     /** Checks that a late message never moves a process back to an older partition state (I-16). */
@@ -153,6 +163,14 @@ final class CommitRules {
      * as it is proposed.
      */
     private void justify(PartitionModel model, int epoch, Mirror mirror, ReplicaView view) {
+        String why = whyNotIn(model, epoch, mirror, view);
+        if (!why.isEmpty()) {
+            throw new SimViolation("I-08", "the high watermark advanced too early: " + why + ", " + mirror.text(view));
+        }
+    }
+
+    /** Returns why no partition state of this epoch permits the commit, or an empty string if one does. */
+    private String whyNotIn(PartitionModel model, int epoch, Mirror mirror, ReplicaView view) {
         int from = mirror.epoch == epoch ? mirror.partitionEpoch : 0;
         int to = view.leaderEpoch() == epoch ? view.partitionEpoch() : Integer.MAX_VALUE;
         SeenRecord newest = model.newest(epoch);
@@ -166,13 +184,10 @@ final class CommitRules {
                     nextLook *= 2;
                     members.forEach(member -> logs.checkFlushed(oracle.mirror(member.broker(), view.partition())));
                 }
-                return;
+                return "";
             }
         }
-        throw new SimViolation(
-                "I-08",
-                "the high watermark advanced too early: " + why + ", known=" + from + ".." + to + ", newest=" + newest
-                        + ", " + mirror.text(view));
+        return why + ", known=" + from + ".." + to + ", newest=" + newest;
     }
 
     /** Returns why this partition state does not permit the commit, or an empty string if it does. */

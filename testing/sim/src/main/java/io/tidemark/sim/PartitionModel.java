@@ -249,7 +249,7 @@ final class PartitionModel {
                         .allMatch(batch -> lostBatches.stream().anyMatch(batch::isSameAs));
     }
 
-    boolean isRepairedSinceLoss() {
+    private boolean isRepairedSinceLoss() {
         return repairEpoch > lossEpoch;
     }
 

@@ -8,17 +8,24 @@ import java.util.function.BooleanSupplier;
  * Tells a slow cluster from a stalled one. The cluster makes progress when it commits records, or when a replica copies
  * committed records beyond the highest offset that it has reached during this wait. A replica that truncates its log
  * and copies the same records again makes no progress, and neither does a leader that appends without committing. A
- * consumer that reads further than before also counts.
+ * consumer that reads further than before also counts. So does a copy of the uncommitted records that existed when the
+ * wait began, because a follower needs those of a new leader to join the ISR (R5).
  */
 final class Progress {
     private final SimCluster cluster;
     private final Map<Mirror, Long> highestCopied = new HashMap<>();
     private final Map<PartitionModel, Long> highestCommitted = new HashMap<>();
     private final Map<SimClient, Long> highestRead = new HashMap<>();
+    private final Map<Integer, Long> firstEnds = new HashMap<>();
     private boolean hasAdvanced;
 
     Progress(SimCluster cluster) {
         this.cluster = cluster;
+        for (SimBroker broker : cluster.brokers()) {
+            for (Mirror mirror : cluster.oracle().mirrors(broker.id)) {
+                firstEnds.merge(mirror.partition, mirror.end(), Math::max);
+            }
+        }
     }
 
     /** Runs until the condition holds. Returns false after a whole period without progress. */
@@ -52,7 +59,8 @@ final class Progress {
             for (Mirror mirror : cluster.oracle().mirrors(broker.id)) {
                 PartitionModel model = models.get(mirror.partition);
                 if (model != null) {
-                    raise(highestCopied, mirror, Math.min(mirror.end(), model.committedEnd()));
+                    long needed = Math.max(model.committedEnd(), firstEnds.getOrDefault(mirror.partition, 0L));
+                    raise(highestCopied, mirror, Math.min(mirror.end(), needed));
                 }
             }
         }

@@ -4,7 +4,10 @@ import static io.tidemark.sim.Scenario.SECOND_NS;
 import static io.tidemark.sim.Scenario.demand;
 
 import io.tidemark.client.internal.SteppedClient;
+import io.tidemark.log.layout.LogFile;
 import io.tidemark.wire.GroupsTopic;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -191,6 +194,8 @@ final class RollbackRun {
             case 0 -> {
                 lostPower.add(broker.id);
                 broker.powerFail();
+                // An empty log may have lost its topic id. It then counts as a copy of a late broker's tail (R41).
+                doubt((log, state) -> state.assignment().contains(broker.id) && !hasTopicId(broker, log));
             }
             case 1 -> scenario.cutFromCoordination(broker);
             case 2 -> {
@@ -198,6 +203,15 @@ final class RollbackRun {
                 scenario.isolate(broker);
             }
             default -> broker.kill();
+        }
+    }
+
+    private static boolean hasTopicId(SimBroker broker, String log) {
+        Path file = LogFile.PARTITION_METADATA.in(broker.logDirectory(0).resolveSibling(log));
+        try {
+            return broker.files().exists(file) && broker.files().sizeOf(file) > 0;
+        } catch (IOException failed) {
+            throw new IllegalStateException("the file cannot be read: file=" + file, failed);
         }
     }
 

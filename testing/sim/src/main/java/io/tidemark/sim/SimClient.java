@@ -8,6 +8,7 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.DeliveryTimeoutException;
+import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.NotEnoughReplicasException;
 import io.tidemark.client.OffsetMismatchException;
 import io.tidemark.client.OffsetOutOfRangeException;
@@ -192,6 +193,8 @@ final class SimClient extends SimProcess {
     private void startReading() {
         ConsumerConfig.Builder config = ConsumerConfig.builder();
         if (!cluster.clientRack.isEmpty()) {
+            // A committed read has a second limit, which would hide a follower that serves too much.
+            config.isolationLevel(IsolationLevel.READ_UNCOMMITTED);
             config.readFrom(ReadFrom.NEAREST).clientRack(cluster.clientRack);
         }
         Consumer opened = client.consumer(config.build());
@@ -358,11 +361,13 @@ final class SimClient extends SimProcess {
         }
     }
 
-    /** A repair can undo an unclean election (R39). A consumer that was not told until then has lost nothing. */
+    /**
+     * A repair (R39) or a second unclean election can bring lost records back. A consumer that was not told until then
+     * has lost nothing.
+     */
     private boolean hasOnlyRegainedRecords(PartitionModel model) {
-        return model.isRepairedSinceLoss()
-                && history.deliveries(name, model.partition)
-                        .allMatch(read -> model.idAt(read.offset()) == read.record().id);
+        return history.deliveries(name, model.partition)
+                .allMatch(read -> model.idAt(read.offset()) == read.record().id);
     }
 
     long positionOf(int partition) {

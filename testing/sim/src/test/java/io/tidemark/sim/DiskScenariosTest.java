@@ -15,6 +15,29 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ScenarioExtension.class)
 @Tag("slow")
 final class DiskScenariosTest {
+    // R7f: one step of the leader's lane commits a record, and begins an epoch without a follower that failed later.
+    @Test
+    @Setup(minIsr = 3, fsynced = true)
+    void shouldCommitJustBeforeAnEpochThatIsBelowMinIsr(Scenario scenario) {
+        SimBroker leader = scenario.leadAsTheController();
+        SimBroker follower = scenario.replica(0, leader);
+        scenario.commit(5);
+        scenario.runFor(Scenario.SECOND_NS);
+        scenario.process(scenario.replica(0, leader, follower)).flushes.stall(Scenario.SECOND_NS / 5);
+        scenario.send(1);
+        scenario.runFor(Scenario.SECOND_NS / 10);
+        long end = scenario.log(leader).end();
+        scenario.process(follower).stallConductor(Scenario.SECOND_NS / 5);
+        DiskScenarios.failEveryFsync(scenario, follower);
+        scenario.send(1);
+        scenario.stepUntil("the next record", () -> scenario.log(follower).end() > end);
+        scenario.process(leader).stallLanes(Scenario.SECOND_NS / 2);
+        scenario.runFor(Scenario.SECOND_NS);
+
+        assertEquals(2, scenario.record().isr().size());
+        assertEquals(end, scenario.log(leader).highWatermark);
+    }
+
     // The follower leaves the ISR and rejoins under the same registration.
     @Test
     @Setup(fsynced = true)

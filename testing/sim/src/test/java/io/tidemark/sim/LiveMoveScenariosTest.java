@@ -29,6 +29,18 @@ final class LiveMoveScenariosTest {
         }
     }
 
+    // L-04. The first command fences the store that it has left after the second has read that store.
+    @Test
+    void shouldMoveBackWhileTheFirstCommandEnds(Scenario scenario) {
+        MoveCommand there = pausedIn(Phase.OPENED, scenario);
+        scenario.await("the brokers have left", () -> !there.source.hasRegistrations());
+        MoveCommand back = pausedIn(Phase.COPYING, scenario);
+        assertTrue(succeeds(there, scenario));
+        assertTrue(succeeds(back, scenario));
+        assertEquals(there.source, scenario.cluster.store());
+        failOver(scenario);
+    }
+
     @Test
     void shouldCommitRecordsWhileTheMetadataIsFrozen(Scenario scenario) {
         MoveCommand command = pausedIn(Phase.FROZEN, scenario);

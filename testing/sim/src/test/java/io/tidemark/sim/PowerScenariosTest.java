@@ -1,6 +1,8 @@
 package io.tidemark.sim;
 
+import static io.tidemark.sim.Checks.assertFalse;
 import static io.tidemark.sim.Checks.assertTrue;
+import static io.tidemark.sim.Scenario.SECOND_NS;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,35 @@ final class PowerScenariosTest {
         scenario.end();
         String reached = "leader elected on flushed data after a power failure";
         assertTrue(scenario.hasReached(reached));
+    }
+
+    // I-17: the consumer misses the time in which its records were lost.
+    @Test
+    void shouldReportNoLossThatASecondUncleanElectionHasUndone(Scenario scenario) {
+        SimBroker a = scenario.leader();
+        SimBroker b = scenario.replica(0, a);
+        SimBroker c = scenario.replica(0, a, b);
+        scenario.commit(5);
+        scenario.kill(a);
+        scenario.awaitOtherLeader(a);
+        scenario.commit(3);
+        scenario.await("all is read", () -> scenario.client.positionOf(0) == 8);
+        scenario.alter("unclean.leader.election.enable", "true");
+        scenario.runFor(SECOND_NS);
+        scenario.client.pause(3600 * SECOND_NS);
+        scenario.kill(b);
+        scenario.kill(c);
+        scenario.restart(a);
+        scenario.awaitLeader(a);
+        scenario.kill(a);
+        scenario.restart(b);
+        scenario.awaitLeader(b);
+        scenario.restart(c);
+        scenario.awaitIsrSize(2);
+        scenario.client.resume();
+        scenario.commit(1);
+        scenario.await("the next record is read", () -> scenario.client.positionOf(0) == 9);
+        assertFalse(scenario.hasReached("consumer notified of lost records"));
     }
 
     // The durability changes in both directions under load. Earlier commits must be flushed before the partition state

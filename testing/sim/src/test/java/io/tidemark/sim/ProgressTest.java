@@ -1,6 +1,7 @@
 package io.tidemark.sim;
 
 import static io.tidemark.sim.Scenario.SECOND_NS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -79,6 +80,26 @@ final class ProgressTest {
 
         assertFalse(hasBegunSecondPeriod);
         assertTrue(scenario.log(leader).end() > 1);
+    }
+
+    @Test
+    @Setup(minIsr = 3)
+    void shouldContinueWhileAFollowerCopiesTheUncommittedRecordsOfItsLeader(Scenario scenario) {
+        scenario.commit(1);
+        scenario.await("the read", () -> scenario.client.positionOf(0) == 1);
+        SimBroker leader = scenario.leader();
+        SimBroker follower = scenario.replica(0, leader);
+        scenario.cut(leader, follower);
+        scenario.cut(leader, scenario.replica(0, leader, follower));
+        scenario.appendAtLeader(BATCHES);
+        scenario.heal(leader, follower);
+        long startNs = scenario.cluster.world().scheduler().nowNs();
+
+        boolean hasBegunSecondPeriod = new Progress(scenario.cluster)
+                .await(PERIOD_NS, () -> scenario.cluster.world().scheduler().nowNs() - startNs > PERIOD_NS * 3 / 2);
+
+        assertTrue(hasBegunSecondPeriod);
+        assertEquals(1, scenario.model().committedEnd());
     }
 
     /** Returns an isolated follower that is being added, which will copy the records at the given rate. */
