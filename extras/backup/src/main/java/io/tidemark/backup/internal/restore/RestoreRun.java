@@ -117,6 +117,8 @@ public final class RestoreRun implements ChunkScan.Sink {
             }
         });
         final long records = loader.finish();
+        plan.picks().forEach(pick -> awaitFsync(pick.target()));
+        targets.deleteBefore(logStarts());
         plan.picks().forEach(this::complete);
         plan.groups().forEach(group -> commit(group, plan.offsets().of(group, admin, targets)));
         final Origin origin = plan.origin();
@@ -276,16 +278,21 @@ public final class RestoreRun implements ChunkScan.Sink {
         }
     }
 
-    private void complete(Selection.Pick pick) {
-        awaitFsync(pick.target());
-        for (PartitionBackup partition : pick.topic().partitions()) {
-            if (partition.copy().startOffset() > 0) {
-                admin.deleteRecords(
-                        pick.target(),
-                        partition.name().partition(),
-                        partition.copy().startOffset());
+    private Map<TopicPartition, Long> logStarts() {
+        final Map<TopicPartition, Long> starts = new HashMap<>();
+        for (Selection.Pick pick : plan.picks()) {
+            for (PartitionBackup partition : pick.topic().partitions()) {
+                if (partition.copy().startOffset() > 0) {
+                    starts.put(
+                            new TopicPartition(pick.target(), partition.name().partition()),
+                            partition.copy().startOffset());
+                }
             }
         }
+        return starts;
+    }
+
+    private void complete(Selection.Pick pick) {
         final Map<String, String> settings = new HashMap<>();
         WHILE_LOADING
                 .keySet()

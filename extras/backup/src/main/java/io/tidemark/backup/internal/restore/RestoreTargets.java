@@ -8,6 +8,7 @@ import io.tidemark.client.IsolationLevel;
 import io.tidemark.client.OffsetOutOfRangeException;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.client.internal.admin.DeleteRecordsCall;
 import io.tidemark.client.internal.agent.ClientAgent;
 import io.tidemark.client.internal.agent.EpochSearch;
 import io.tidemark.client.internal.agent.PreparedAppendCall;
@@ -16,6 +17,8 @@ import io.tidemark.log.RecordBatch;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.wire.ErrorCode;
 import io.tidemark.wire.GroupOffset;
+import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -27,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 final class RestoreTargets implements AutoCloseable {
     /** Covers a failover, like a producer's delivery timeout. */
     private static final long TIMEOUT_NS = TimeUnit.MINUTES.toNanos(2);
+
+    private static final int DELETIONS_MAX = 256;
 
     private final Client client;
     private final BatchReader reader;
@@ -54,6 +59,25 @@ final class RestoreTargets implements AutoCloseable {
                 .readBarrier(topic.partitions().stream()
                         .map(partition -> new TopicPartition(topic.name(), partition.partition()))
                         .toList());
+    }
+
+    /** Raises the log starts of many partitions at once, so that the brokers store them in one checkpoint. */
+    void deleteBefore(Map<TopicPartition, Long> starts) {
+        final Map<String, TopicDescription> topics = new HashMap<>();
+        final ArrayDeque<CompletableFuture<Long>> running = new ArrayDeque<>();
+        starts.forEach((name, start) -> {
+            final TopicDescription topic = topics.computeIfAbsent(
+                    name.topic(), unknown -> context.agent().awaitFreshTopic(unknown, 0, TIMEOUT_NS));
+            if (running.size() == DELETIONS_MAX) {
+                context.agent().await(running.remove());
+            }
+            final long deadlineNs = context.clock().nanoTime() + TIMEOUT_NS;
+            final DeleteRecordsCall call =
+                    new DeleteRecordsCall(topic, name.partition(), 0, start, context.metadata(), deadlineNs);
+            context.agent().execute(() -> context.calls().add(call));
+            running.add(call.result());
+        });
+        running.forEach(context.agent()::await);
     }
 
     /** Returns whether any partition has had a record. One that is offline matters only if no other has. */

@@ -224,6 +224,30 @@ class RoundTripTest extends OneBroker {
     }
 
     @Test
+    void shouldRestoreTheLogStartOfEachPartitionOfEachTopic() throws InterruptedException {
+        final List<String> topics = List.of("first", "second");
+        try (Producer producer = cluster.client().producer()) {
+            for (String topic : topics) {
+                cluster.admin().createTopic(topic, 2, 1);
+                for (int i = 0; i < 6; i++) {
+                    producer.send(new ProducerRecord(topic, i % 2, null, bytes(i)))
+                            .join();
+                }
+            }
+        }
+        cluster.admin().deleteRecords("first", 0, 1);
+        cluster.admin().deleteRecords("first", 1, 2);
+        cluster.admin().deleteRecords("second", 1, 3);
+        final List<List<String>> before = topics.stream().map(cluster::dump).toList();
+        store.backup().runOnce(cluster.client());
+        topics.forEach(cluster.admin()::deleteTopic);
+
+        store.restore().topic("first").topic("second").plan(cluster.client()).run();
+
+        assertEquals(before, topics.stream().map(cluster::dump).toList());
+    }
+
+    @Test
     void shouldBackUpWhatWasRestored() throws InterruptedException {
         cluster.fill("orders", "a", 100);
         final UUID firstId = cluster.admin().describeTopic("orders").topicId();
