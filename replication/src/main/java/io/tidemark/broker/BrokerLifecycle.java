@@ -162,6 +162,7 @@ final class BrokerLifecycle {
                     conductor.lease()::isLapsed,
                     conductor::image,
                     metrics()::replicaSizes,
+                    metrics()::disk,
                     nanoClock,
                     dependencies.epochClock()));
             startKafka(kafka, conductor, deadlineNs);

@@ -85,6 +85,7 @@ public interface Consumer extends AutoCloseable {
      * @param topics the topic names; empty means {@link #unsubscribe()}
      * @param listener is told when the assignment changes; unless it is an {@link IncrementalRebalanceListener}, each
      *     rebalance pauses the whole group
+     * @throws IllegalArgumentException if there are more than 10,000 topics, or their names take more than 1 MiB
      * @throws IllegalStateException if there is no group id, or partitions were assigned with {@code assign}
      */
     void subscribe(Collection<String> topics, ConsumerRebalanceListener listener);

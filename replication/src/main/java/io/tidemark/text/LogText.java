@@ -7,6 +7,12 @@ import org.jspecify.annotations.Nullable;
 public final class LogText {
     private static final int LENGTH_MAX = 2000;
 
+    private static final int ESCAPED_TYPES = (1 << Character.CONTROL)
+            | (1 << Character.FORMAT)
+            | (1 << Character.SURROGATE)
+            | (1 << Character.LINE_SEPARATOR)
+            | (1 << Character.PARAGRAPH_SEPARATOR);
+
     private LogText() {}
 
     /**
@@ -23,8 +29,11 @@ public final class LogText {
     }
 
     private static String escape(String text, int lengthMax) {
-        StringBuilder line = new StringBuilder();
-        int index = 0;
+        int index = plainLength(text, Math.min(text.length(), lengthMax));
+        if (index == text.length()) {
+            return text;
+        }
+        StringBuilder line = new StringBuilder().append(text, 0, index);
         while (index < text.length() && line.length() < lengthMax) {
             int codePoint = text.codePointAt(index);
             index += Character.charCount(codePoint);
@@ -38,18 +47,30 @@ public final class LogText {
         return index < text.length() ? line + "..." : line.toString();
     }
 
-    private static void append(StringBuilder line, int codePoint) {
-        switch (Character.getType(codePoint)) {
-            case Character.CONTROL,
-                    Character.FORMAT,
-                    Character.SURROGATE,
-                    Character.LINE_SEPARATOR,
-                    Character.PARAGRAPH_SEPARATOR -> {
-                for (char unit : Character.toChars(codePoint)) {
-                    line.append("\\u").append(HexFormat.of().toHexDigits(unit));
-                }
+    /** Returns the length of the start that needs no escape, which for most text is all of it. */
+    private static int plainLength(String text, int end) {
+        int index = 0;
+        while (index < end) {
+            int codePoint = text.codePointAt(index);
+            if (needsEscape(codePoint)) {
+                break;
             }
-            default -> line.appendCodePoint(codePoint);
+            index += Character.charCount(codePoint);
         }
+        return index;
+    }
+
+    private static void append(StringBuilder line, int codePoint) {
+        if (needsEscape(codePoint)) {
+            for (char unit : Character.toChars(codePoint)) {
+                line.append("\\u").append(HexFormat.of().toHexDigits(unit));
+            }
+        } else {
+            line.appendCodePoint(codePoint);
+        }
+    }
+
+    private static boolean needsEscape(int codePoint) {
+        return (codePoint < ' ' || codePoint > '~') && (ESCAPED_TYPES & (1 << Character.getType(codePoint))) != 0;
     }
 }

@@ -1,4 +1,4 @@
-/** Escaping of untrusted text. Internal; depends on no other package. */
+/** Escaping, parsing and formatting of text. Internal; depends on no other package. */
 @ApiStatus.Internal
 @NullMarked
 package io.tidemark.text;

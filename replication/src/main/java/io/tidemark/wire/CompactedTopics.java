@@ -12,8 +12,9 @@ public final class CompactedTopics {
         String rule = "no partitions were added, because the keys of a compacted topic would move away from their"
                 + " values, which no tombstone could then delete: topic=" + topic;
         return hasRecords
-                ? rule + "; create a larger topic, pause the producers, copy each record into it by its key, and"
-                        + " switch producers and readers to it; see 'Add partitions' in docs/guide/compaction.md"
+                ? rule + "; create a larger topic NEW, pause the producers, run 'tidemark consume " + topic
+                        + " --json --timeout 10 | tidemark produce NEW --json', and switch producers and readers to"
+                        + " it; see 'Add partitions' in docs/guide/compaction.md"
                 : rule + "; the topic must be empty, and a partition's leader did not reply, so try again";
     }
 }

@@ -18,6 +18,9 @@ public final class GroupCodec {
     /** The most elements that a list in a message can have. */
     public static final int ELEMENTS_MAX = 65_534;
 
+    /** The largest subscription or assignment of one member. A peer closes the connection if it gets a larger one. */
+    public static final int MEMBER_BYTES_MAX = MessageShape.DATA_LENGTH_MAX;
+
     /** The request types, indexed by operation number. */
     private static final List<Class<? extends GroupRequest>> OPERATIONS = List.of(
             GroupRequest.Find.class,
@@ -44,6 +47,7 @@ public final class GroupCodec {
 
     private GroupCodec() {}
 
+    /** Throws {@link IllegalArgumentException} if a list or an entry is too long. */
     public static void encode(MessageWriter writer, long correlationId, GroupRequest request) {
         Membership member = Membership.NONE;
         List<Entry> entries = List.of();
@@ -85,6 +89,9 @@ public final class GroupCodec {
         encodeTransaction(request, out);
         GroupRequestEncoder.EntriesEncoder entriesOut = out.entriesCount(entries.size());
         for (Entry entry : entries) {
+            if (entry.content().length > MEMBER_BYTES_MAX) {
+                throw new IllegalArgumentException(tooLarge(entry.content().length));
+            }
             entriesOut.next().name(entry.name()).putContent(entry.content(), 0, entry.content().length);
         }
         GroupRequestEncoder.OffsetsEncoder offsetsOut = out.offsetsCount(offsets.size());
@@ -105,6 +112,11 @@ public final class GroupCodec {
                 .instanceId(member.instanceId())
                 .clientId(join == null ? "" : join.clientId())
                 .protocolType(join == null ? "" : join.protocolType());
+    }
+
+    public static String tooLarge(int memberBytes) {
+        return "a member's subscription or assignment is too large: bytes=" + memberBytes + ", max=" + MEMBER_BYTES_MAX
+                + "; divide the topics among several groups";
     }
 
     private static void encodeTransaction(GroupRequest request, GroupRequestEncoder out) {
@@ -168,6 +180,11 @@ public final class GroupCodec {
         GroupReplyEncoder.MembersEncoder members =
                 out.membersCount(reply.members().size());
         for (GroupReply.Member member : reply.members()) {
+            int bytes = Math.max(member.subscription().length, member.assignment().length);
+            if (bytes > MEMBER_BYTES_MAX) {
+                encode(writer, correlationId, GroupReply.of(ErrorCode.GROUP_MAX_SIZE_REACHED, tooLarge(bytes)));
+                return;
+            }
             members.next()
                     .memberId(member.memberId())
                     .instanceId(member.instanceId())

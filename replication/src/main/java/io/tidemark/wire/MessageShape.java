@@ -25,7 +25,7 @@ record MessageShape(String name, int blockLength, List<MessageShape> groups, Lis
     private static final int DATA_HEADER_LENGTH = 4;
 
     /** Above any stored value, but small enough that an error message which quotes the field can be encoded. */
-    private static final int DATA_LENGTH_MAX = 1 << 20;
+    static final int DATA_LENGTH_MAX = 1 << 20;
 
     /** Returns the current shapes in order of template id, from 1. */
     static List<MessageShape> all() {

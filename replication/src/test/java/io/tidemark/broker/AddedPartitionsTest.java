@@ -33,6 +33,9 @@ class AddedPartitionsTest extends ListenerCase {
         producer.send("users", 2, new byte[] {1}, new byte[] {2}).join();
 
         assertRejected("create a larger topic", () -> client.admin().addPartitions("users", 4));
+        assertRejected(
+                "tidemark consume users --json --timeout 10 | tidemark produce NEW --json",
+                () -> client.admin().addPartitions("users", 4));
         assertRejected("topic=users", () -> client.admin().addPartitionsAllowingReordering("users", 4, List.of()));
         assertEquals(3, partitionsOf("users"));
     }

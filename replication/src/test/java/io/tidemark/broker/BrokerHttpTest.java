@@ -102,7 +102,7 @@ class BrokerHttpTest {
                         http,
                         "/api/cluster",
                         "\"highWatermark\":1,\"replicaLag\":0",
-                        "\"problems\":[],\"incomplete\":[]");
+                        "\"problems\":[],\"warnings\":[],\"incomplete\":[]");
                 return offset;
             });
 

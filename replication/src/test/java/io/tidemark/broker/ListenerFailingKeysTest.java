@@ -40,6 +40,11 @@ class ListenerFailingKeysTest extends KeysCase {
         sendKeys(100, 0, "other");
         try (Listener first = byKey().temporaryError(IOException.class).start(this::failNumbered)) {
             await("the other key", () -> first.status().handled() == 100);
+            // A later key, which keeps no error, is shown instead if it becomes stuck first.
+            await("the oldest record is stuck", () -> {
+                ListenerStatus.Failure shown = first.status().failures().get(0);
+                return shown.offset() == 0 && shown.isStuck();
+            });
             assertEquals("down", first.status().failures().get(0).error().getMessage());
         }
         byKey().temporaryError(IOException.class).start(this::failNumbered);

@@ -197,7 +197,10 @@ class ListenerKeysProgressTest extends KeysCase {
         awaitFinished(200);
         client.admin().deleteRecords("in", 0, 300);
         sendKeys(1, 0, "other");
-        awaitFinished(201);
+        // Without a reset, a read for the stuck key can stop the partition before this record.
+        if (policy != OffsetReset.NONE) {
+            awaitFinished(201);
+        }
         release.complete(true);
         return listener;
     }

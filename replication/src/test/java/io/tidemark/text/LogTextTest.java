@@ -14,6 +14,11 @@ class LogTextTest {
     }
 
     @Test
+    void shouldEscapeAnInvisibleCharacterOfTwoUnits() {
+        assertEquals("🌊\\udb40\\udc41🌊", LogText.escapeWhole("🌊" + Character.toString(0xe0041) + "🌊"));
+    }
+
+    @Test
     void shouldKeepPrintableAndEscapedText() {
         assertEquals("Zürich 東京 🌊 \\n", LogText.escape("Zürich 東京 🌊 \\n"));
         assertEquals("null", LogText.escape(null));
@@ -22,5 +27,8 @@ class LogTextTest {
     @Test
     void shouldBoundTheLength() {
         assertEquals("\\n".repeat(1000) + "...", LogText.escape("\n".repeat(1 << 20)));
+        assertEquals("a".repeat(2000), LogText.escape("a".repeat(2000)));
+        assertEquals("a".repeat(2000) + "...", LogText.escape("a".repeat(2001)));
+        assertEquals("a".repeat(1999) + "🌊...", LogText.escape("a".repeat(1999) + "🌊b"));
     }
 }

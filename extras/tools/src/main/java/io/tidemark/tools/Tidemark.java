@@ -8,6 +8,7 @@ import io.tidemark.tools.check.CoordinationCommand;
 import io.tidemark.tools.cli.Errors;
 import io.tidemark.tools.cli.Examples;
 import io.tidemark.tools.cli.KafkaOptions;
+import io.tidemark.tools.cli.Logging;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.cli.TextFiles;
 import io.tidemark.tools.cli.VersionText;
@@ -23,6 +24,7 @@ import io.tidemark.tools.metadata.MetadataCommand;
 import io.tidemark.tools.perf.PerfCommand;
 import io.tidemark.tools.remote.RemoteCommand;
 import io.tidemark.tools.soak.SoakCommand;
+import io.tidemark.tools.system.Screen;
 import io.tidemark.tools.system.Terminal;
 import io.tidemark.tools.transaction.TransactionCommand;
 import io.tidemark.tools.user.UserCommand;
@@ -30,11 +32,9 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.Security;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
@@ -56,11 +56,12 @@ import picocli.CommandLine.Spec;
         usageHelpAutoWidth = true,
         footerHeading = "%nExit codes: 0 success, 1 failure, 2 usage error.%n")
 public final class Tidemark implements Runnable, Subcommand.Root {
-    /** The system property from which logback.xml reads the root level. */
-    private static final String LOG_LEVEL = "tidemark.log.level";
-
     /** A strong reference: the JDK loses the level of a logger that is garbage collected. */
     private static final Logger GRPC = Logger.getLogger("io.grpc");
+
+    private static final List<String> COMMANDS = List.of("""
+            broker topic group transaction cluster user backup produce consume dead-letters log remote coordination \
+            metadata perf demo demo-host drill soak simulate completion zookeeper""".split(" ", -1));
 
     private static final Set<String> FILE_TOOLS = Set.of("log", "remote", "metadata");
 
@@ -84,8 +85,8 @@ public final class Tidemark implements Runnable, Subcommand.Root {
     }
 
     public static void main(String[] args) {
-        if (System.getProperty(LOG_LEVEL) == null) {
-            System.setProperty(LOG_LEVEL, logLevel(List.of(args)));
+        if (System.getProperty(Logging.LEVEL) == null) {
+            System.setProperty(Logging.LEVEL, logLevel(List.of(args)));
         }
         if (args.length > 0 && FILE_TOOLS.contains(args[0])) {
             // The files that these create in a log get the owner, group and mode of its other files.
@@ -95,7 +96,10 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         GRPC.setLevel(Level.WARNING);
         limitNameCache("networkaddress.cache.ttl", "sun.net.inetaddr.ttl");
         limitNameCache("networkaddress.cache.negative.ttl", "sun.net.inetaddr.negative.ttl");
-        System.exit(run(Terminal.standard(), args));
+        Terminal terminal = Terminal.standard();
+        // Log lines and uncaught exceptions can quote users' text too.
+        System.setErr(terminal.err());
+        System.exit(run(terminal, args));
     }
 
     /** Lets this JVM find a peer's new address within seconds, unless the operator has chosen a time. */
@@ -140,19 +144,20 @@ public final class Tidemark implements Runnable, Subcommand.Root {
     static CommandLine commandLine(Terminal terminal, Map<String, String> environment, String... args) {
         Tidemark root = new Tidemark(terminal, environment);
         CommandLine line = new CommandLine(root);
-        Map<String, Supplier<Object>> commands = commands(terminal);
         // Building the model of every command would dominate the startup time.
-        if (args.length > 0 && commands.containsKey(args[0]) && !args[0].equals(CompletionCommand.NAME)) {
-            commands.keySet().retainAll(Set.of(args[0]));
+        if (args.length > 0 && COMMANDS.contains(args[0]) && !args[0].equals(CompletionCommand.NAME)) {
+            line.addSubcommand(args[0], narrow(command(args[0], terminal), args));
+        } else {
+            COMMANDS.forEach(name -> line.addSubcommand(name, command(name, terminal)));
         }
-        commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
         Examples.addTo(line);
         OptionHeadings.addTo(line);
         CommandHeadings.addTo(line);
+        line.setExpandAtFiles(false);
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.registerConverter(Path.class, TextFiles::path);
         line.registerConverter(Acks.class, KafkaOptions::acks);
-        line.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8));
+        line.setOut(new PrintWriter(Screen.unescaped(terminal.out()), true, StandardCharsets.UTF_8));
         line.setErr(new PrintWriter(terminal.err(), true, StandardCharsets.UTF_8));
         Errors errors = new Errors(terminal, () -> root.debug || environment.containsKey("TIDEMARK_DEBUG"));
         line.setParameterExceptionHandler(errors);
@@ -160,31 +165,43 @@ public final class Tidemark implements Runnable, Subcommand.Root {
         return line;
     }
 
-    private static Map<String, Supplier<Object>> commands(Terminal terminal) {
-        Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
-        commands.put("broker", BrokerCommand::new);
-        commands.put("topic", TopicCommand::new);
-        commands.put("group", GroupCommand::new);
-        commands.put("transaction", TransactionCommand::new);
-        commands.put("cluster", ClusterCommand::new);
-        commands.put("user", UserCommand::new);
-        commands.put("backup", BackupCommand::new);
-        commands.put("produce", ProduceCommand::new);
-        commands.put("consume", ConsumeCommand::new);
-        commands.put("dead-letters", DeadLettersCommand::new);
-        commands.put("log", LogCommand::new);
-        commands.put("remote", RemoteCommand::new);
-        commands.put("coordination", CoordinationCommand::new);
-        commands.put("metadata", MetadataCommand::new);
-        commands.put("perf", PerfCommand::new);
-        commands.put("demo", () -> new DemoCommand(Tidemark.class));
-        commands.put("demo-host", DemoHostCommand::new);
-        commands.put("drill", () -> new DrillCommand(Tidemark.class));
-        commands.put("soak", () -> new SoakCommand(MeasuredMain.class));
-        commands.put("simulate", () -> new SimulateCommand(terminal));
-        commands.put(CompletionCommand.NAME, CompletionCommand::new);
-        commands.put("zookeeper", ZooKeeperCommand::new);
-        return commands;
+    /** Replaces a group by one that has only the command that the second argument names, if there is such. */
+    private static Object narrow(Object group, String... args) {
+        for (Class<?> command : group.getClass().getAnnotation(Command.class).subcommands()) {
+            if (args.length > 1 && command.getAnnotation(Command.class).name().equals(args[1])) {
+                return CommandSpec.create().name(args[0]).addSubcommand(args[1], new CommandLine(command));
+            }
+        }
+        return group;
+    }
+
+    /** A map of constructors would load the class of every command. */
+    private static Object command(String name, Terminal terminal) {
+        return switch (name) {
+            case "broker" -> new BrokerCommand();
+            case "topic" -> new TopicCommand();
+            case "group" -> new GroupCommand();
+            case "transaction" -> new TransactionCommand();
+            case "cluster" -> new ClusterCommand();
+            case "user" -> new UserCommand();
+            case "backup" -> new BackupCommand();
+            case "produce" -> new ProduceCommand();
+            case "consume" -> new ConsumeCommand();
+            case "dead-letters" -> new DeadLettersCommand();
+            case "log" -> new LogCommand();
+            case "remote" -> new RemoteCommand();
+            case "coordination" -> new CoordinationCommand();
+            case "metadata" -> new MetadataCommand();
+            case "perf" -> new PerfCommand();
+            case "demo" -> new DemoCommand(Tidemark.class);
+            case "demo-host" -> new DemoHostCommand();
+            case "drill" -> new DrillCommand(Tidemark.class);
+            case "soak" -> new SoakCommand(MeasuredMain.class);
+            case "simulate" -> new SimulateCommand(terminal);
+            case CompletionCommand.NAME -> new CompletionCommand();
+            case "zookeeper" -> new ZooKeeperCommand();
+            default -> throw new IllegalArgumentException("unknown command: name=" + name);
+        };
     }
 
     @Override

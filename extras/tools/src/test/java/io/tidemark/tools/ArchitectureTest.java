@@ -36,14 +36,14 @@ final class ArchitectureTest {
     static final ArchRule NO_PACKAGE_CYCLES =
             slices().matching("io.tidemark.(**)").should().beFreeOfCycles();
 
-    // The verifier shares the names of files, the lock and the verdict of an open, but no parser of batches.
+    // The verifier shares the names of files, the lock, the verdict of an open and UTF-8, but no parser of batches.
     @ArchTest
     static final ArchRule VERIFY_USES_ONLY_THE_JDK = classes()
             .that()
             .resideInAPackage(VERIFY)
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.jspecify..", VERIFY)
-                    .or(belongToAnyOf(LockFile.class, LogFile.class, StoreVerdict.class)));
+                    .or(belongToAnyOf(LockFile.class, LogFile.class, StoreVerdict.class, Utf8.class)));
 
     @ArchTest
     static final ArchRule SYSTEM_USES_ONLY_THE_JDK_AND_COMMONS_IO = classes()

@@ -125,6 +125,17 @@ final class HelpTest {
         assertTrue(CommandRun.of("completion", "fish").err().contains("only for bash and zsh"));
     }
 
+    @Test
+    void shouldBuildOnlyTheCalledCommandOfAGroupWithTheSameHelp() {
+        CommandLine whole = parser().getSubcommands().get("topic");
+        CommandLine narrow = parser("topic", "list").getSubcommands().get("topic");
+
+        assertEquals(List.of("list"), List.copyOf(narrow.getSubcommands().keySet()));
+        assertEquals(
+                whole.getSubcommands().get("list").getUsageMessage(),
+                narrow.getSubcommands().get("list").getUsageMessage());
+    }
+
     private static CommandLine parser(String... args) {
         PrintStream none = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
         return Tidemark.commandLine(

@@ -128,6 +128,22 @@ final class LatestRecordsCommandTest {
     }
 
     @Test
+    void shouldFailIfATimeoutEndsTheOutputAtAnOpenTransaction() {
+        client.admin().createTopic("orders", 2, 1);
+        try (Producer writer =
+                client.producer(ProducerConfig.builder().transactionalId("t").build())) {
+            writer.beginTransaction();
+            send(writer, "orders", 1, 0, 0);
+            send(producer, "orders", 1, 1, 1);
+
+            assertFails("consume orders --timeout 0.1", 1, "partitions=[1]");
+            writer.abortTransaction();
+        }
+        await("the marker", () -> succeed("consume orders --last 2").equals(List.of("1")));
+        assertEquals(List.of("1"), succeed("consume orders --timeout 0.1"));
+    }
+
+    @Test
     void shouldStartAtATimeAgo() {
         client.admin().createTopic("events", 1, 1);
         long nowMs = System.currentTimeMillis();

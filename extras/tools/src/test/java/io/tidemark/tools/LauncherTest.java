@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.testing.TestDeadline;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -68,13 +69,7 @@ class LauncherTest {
     void layOut() throws IOException {
         project = Files.createDirectory(root.resolve("project"));
         bin = Files.createDirectory(root.resolve("bin"));
-        for (String tool : TOOLS) {
-            for (String directory : List.of("/bin/", "/usr/bin/")) {
-                if (Files.exists(Path.of(directory + tool)) && !Files.exists(bin.resolve(tool))) {
-                    Files.createSymbolicLink(bin.resolve(tool), Path.of(directory + tool));
-                }
-            }
-        }
+        link(TOOLS);
         Files.copy(launcher(), project.resolve("tidemark"));
         Files.setPosixFilePermissions(project.resolve("tidemark"), PosixFilePermissions.fromString("rwxr-xr-x"));
         for (String module : MODULES) {
@@ -92,6 +87,16 @@ class LauncherTest {
                 "mvn",
                 "echo \"mvn: $*\"; cd \"$PWD\"; mkdir -p extras/tools/target/lib;"
                         + " touch extras/tools/target/tidemark-tools-1.jar");
+    }
+
+    private void link(List<String> tools) throws IOException {
+        for (String tool : tools) {
+            for (String directory : List.of("/bin/", "/usr/bin/")) {
+                if (Files.exists(Path.of(directory + tool)) && !Files.exists(bin.resolve(tool))) {
+                    Files.createSymbolicLink(bin.resolve(tool), Path.of(directory + tool));
+                }
+            }
+        }
     }
 
     private static Path launcher() {
@@ -169,7 +174,8 @@ class LauncherTest {
         assertEquals(
                 "java: --add-exports java.base/jdk.internal.misc=ALL-UNNAMED @"
                         + project.toRealPath().resolve("extras/tools/src/dist/compiler.options")
-                        + " -Dtidemark.interactive=false -Dtidemark.commit=unknown -cp "
+                        + " -XX:+UseSerialGC -XX:TieredStopAtLevel=1"
+                        + " -Dtidemark.interactive=false -Dtidemark.screen=false -Dtidemark.commit=unknown -cp "
                         + project.toRealPath().resolve("extras/tools/target/tidemark-tools-1.jar")
                         + " io.tidemark.tools.Tidemark topic list\n",
                 second.output());
@@ -326,6 +332,61 @@ class LauncherTest {
                     launch(script, Map.of(variable, "-XX:AOTCache=own.aot")).output();
             assertTrue(cached.contains("compiler.options") && !cached.contains("-XX:SharedArchiveFile="), cached);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldChooseACollectorOnlyForAClientWhoseUserHasNone(boolean isDistribution) throws Exception {
+        Path script = withArchive(isDistribution);
+        String consume = launch(script, Map.of(), "consume").output();
+        assertTrue(consume.contains("-XX:+UseSerialGC") && !consume.contains("TieredStopAtLevel"), consume);
+        assertFalse(launch(script, Map.of(), "broker").output().contains("Serial"));
+
+        // The JVM refuses to start with two collectors.
+        for (String variable : List.of("TIDEMARK_OPTS", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS")) {
+            for (String own : List.of("-XX:+UseZGC", "@own.options", "-XX:VMOptionsFile=own")) {
+                String output = launch(script, Map.of(variable, own), "topic").output();
+                assertTrue(output.startsWith("java: ") && !output.contains("Serial"), output);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shouldTakeTheVersionOfAKnownJvmFromItsFiles(boolean isDistribution) throws Exception {
+        Path script = withArchive(isDistribution);
+        Files.createFile(Files.createDirectories(root.resolve("lib/server")).resolve("classes.jsa"));
+        Files.writeString(root.resolve("release"), "IMPLEMENTOR=\"Some\"\nJAVA_VERSION=\"25.0.3\"\n");
+        // If asked, this Java would claim version 17 and reject the compiler's options.
+        Map<String, String> other = Map.of("OTHER_JVM", "1");
+
+        String known = launch(script, other).output();
+        assertTrue(known.contains("--enable-native-access") && known.contains("compiler.options"), known);
+
+        Files.writeString(root.resolve("release"), "JAVA_VERSION=\"170\"\n");
+        String asked = launch(script, other).output();
+        assertTrue(asked.startsWith("java: --add-exports ") && !asked.contains("--enable-native-access"), asked);
+    }
+
+    @Test
+    void shouldArchiveTheClassesOfAMavenBuildWithoutWaiting() throws Exception {
+        link(List.of("nice", "mv", "mkfifo"));
+        script("sync", "exit 0");
+        script("java", """
+                [[ $* == *-version ]] && { echo 'version "17'; exit; }
+                [[ $1 == -XX:ArchiveClassesAtExit=* ]] || { echo "$*"; exit; }
+                echo partial >"${1#*=}"; read -r -t 60 <>"$HOME/finish"
+                """);
+        script("make-pipe", "mkfifo $HOME/finish");
+        launch(bin.resolve("make-pipe"), Map.of());
+        packageWithMaven(MODULES);
+
+        assertFalse(builds());
+        assertFalse(launch(project.resolve("tidemark"), Map.of()).output().contains("classes.jsa"));
+
+        Files.writeString(root.resolve("finish"), "\n");
+        TestDeadline.await("the archive", () -> Files.exists(project.resolve("extras/tools/target/classes.jsa")));
+        assertTrue(launch(project.resolve("tidemark"), Map.of()).output().contains("-XX:SharedArchiveFile="));
     }
 
     @Test

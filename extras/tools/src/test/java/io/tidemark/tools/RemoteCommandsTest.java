@@ -249,13 +249,12 @@ final class RemoteCommandsTest {
 
     @Test
     @Tag("slow")
-    void shouldNeverShowCredentials() throws IOException {
+    void shouldNeverShowCredentials() {
         // No store has this scheme, so nothing is contacted even if a check fails.
         for (String uri : List.of(
                 "other://id:hunter2@bucket/orders",
                 "other://id:a//b'^hunter2@bucket/",
                 "other://bucket/orders?region=x&secretKey=hunter2")) {
-            Path file = Files.writeString(root.resolve("arguments"), "\"" + uri + "\"");
             for (String line : List.of(
                     "remote describe %s",
                     "remote verify %s",
@@ -263,7 +262,6 @@ final class RemoteCommandsTest {
                     "remote restore %s",
                     "remote restore DIR %s",
                     "remote describe URI %s",
-                    "remote describe URI @FILE",
                     "remote describe --uri=%s",
                     "remote describe URI --json=%s",
                     "remote restore URI DIR --name %s",
@@ -274,7 +272,7 @@ final class RemoteCommandsTest {
                     "remot describe %s",
                     "log restore %s DIR")) {
                 for (String debug : List.of("", " --debug")) {
-                    CommandRun run = run(2, line.replace("%s", uri).replace("FILE", file.toString()) + debug);
+                    CommandRun run = run(2, line.replace("%s", uri) + debug);
                     assertFalse(run.describe().contains("hunter2"), line + ": " + run.describe());
                 }
             }

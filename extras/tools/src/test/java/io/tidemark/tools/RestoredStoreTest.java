@@ -2,6 +2,7 @@ package io.tidemark.tools;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.broker.Broker;
@@ -11,6 +12,7 @@ import io.tidemark.client.Client;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionMove;
 import io.tidemark.client.PartitionOutcome;
+import io.tidemark.client.TidemarkException;
 import io.tidemark.coordination.CoordinationConfig;
 import io.tidemark.coordination.Coordinations;
 import io.tidemark.coordination.Key;
@@ -202,19 +204,49 @@ class RestoredStoreTest {
         assertEquals(List.of("before", "after"), read(first, 2));
     }
 
-    /** Under the restored retention, broker 2 would delete its records as soon as it opens the log. */
     @Test
     @Tag("long")
     void shouldApplyTheNewerRetentionOfAReturningBrokerAfterOtherChanges() throws IOException {
+        Broker first = repairWithAnOlderRetention(1, 2);
+        var admin = first.client().admin();
+        admin.alterTopic("t", Map.of("segment.ms", "1"));
+
+        assertRetentionReturnsWithBrokerTwo(first);
+
+        assertEquals("1", admin.describeTopic("t").settings().get("segment.ms"));
+    }
+
+    @Test
+    @Tag("long")
+    void shouldRejectAChangeOfAnUnreportedTopicUntilItsBrokerReturns() throws IOException {
+        Broker first = repairWithAnOlderRetention(2);
+        var admin = first.client().admin();
+        Map<String, String> change = Map.of("segment.ms", "1");
+        String reason = assertThrows(TidemarkException.class, () -> admin.alterTopic("t", change))
+                .getMessage();
+        assertTrue(reason.contains("the topic cannot change") && reason.contains("absentBrokers=[2]"), reason);
+
+        assertRetentionReturnsWithBrokerTwo(first);
+
+        admin.alterTopic("t", change);
+        assertEquals("1", admin.describeTopic("t").settings().get("segment.ms"));
+    }
+
+    /** Returns broker 1, which has repaired the store alone. Only broker 2 has a record and a longer retention. */
+    private Broker repairWithAnOlderRetention(Integer... replicas) throws IOException {
         serve("etcd");
         Broker first = start(1);
         createTopic(first, "own", 1);
         Broker second = start(2);
         var admin = second.client().admin();
         admin.createTopic(NewTopic.builder("t")
-                .assignment(List.of(List.of(2)))
+                .assignment(List.of(List.of(replicas)))
                 .setting("retention.ms", "1")
                 .build());
+        for (int replica : replicas) {
+            Path copy = root.resolve("b" + replica + "/t-0/tidemark.replica");
+            Machine.await("a copy of the settings", WAIT, () -> Files.exists(copy), copy::toString);
+        }
         String clusterId = admin.describeCluster().clusterId();
         first.close();
         backUp();
@@ -223,19 +255,21 @@ class RestoredStoreTest {
         second.close();
         restartFrom("backup");
         rebuild(0, "--cluster-id=" + clusterId);
-        first = start(1);
-        awaitRunning(first);
-        admin = first.client().admin();
-        admin.alterTopic("t", Map.of("segment.ms", "1"));
+        Broker repaired = start(1);
+        awaitRunning(repaired);
+        return repaired;
+    }
+
+    /** Under the restored retention, broker 2 would delete its records as soon as it opens the log. */
+    private void assertRetentionReturnsWithBrokerTwo(Broker first) {
+        var admin = first.client().admin();
         assertEquals("1", admin.describeTopic("t").settings().get("retention.ms"));
 
         awaitRunning(start(2));
 
         assertEquals(1, send(first, "after"));
         assertEquals(List.of("before", "after"), read(first, 2));
-        Map<String, String> settings = admin.describeTopic("t").settings();
-        assertEquals("86400000", settings.get("retention.ms"));
-        assertEquals("1", settings.get("segment.ms"));
+        assertEquals("86400000", admin.describeTopic("t").settings().get("retention.ms"));
     }
 
     @Test

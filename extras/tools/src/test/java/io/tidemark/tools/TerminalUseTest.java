@@ -9,6 +9,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import io.tidemark.broker.Broker;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.coordination.fixture.Processes;
 import io.tidemark.tools.system.Terminal;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -100,7 +101,7 @@ final class TerminalUseTest {
         assertFails(1, "no key separator: line=2", run("b:2\n\n\nc:3\n", produce));
         assertFails(1, "a backslash and a t", run("b\t2\n", "produce keyed --key-separator \\t"));
         succeed("\t\n\n", "produce keyed --key-separator \t");
-        succeed("\n", "produce keyed");
+        succeed("\n", "produce keyed --keep-cr");
 
         assertEquals(
                 List.of("a\t1", "b\t2", "\t", "\t"),
@@ -164,6 +165,39 @@ final class TerminalUseTest {
             }
         }
         assertTrue(tokens.contains(value), json);
+    }
+
+    @Test
+    void shouldKeepAnArgumentThatStartsWithAnAtSign() throws IOException {
+        succeed("", "topic create mails --partitions 1");
+        succeed("ann@example.com@@hello\n", "produce mails --key-separator @@");
+        assertEquals("hello\n", succeed("", "consume mails --max 1"));
+
+        String file = "@" + Files.writeString(directory.resolve("arguments"), "--json");
+        assertFails(2, file, run("", "topic list", file));
+    }
+
+    // The launcher says which stream is a terminal.
+    @Test
+    @Tag("slow")
+    void shouldEscapeARecordOnlyOnATerminal() throws Exception {
+        String record = "a\t\u001b[2J\u009b\n";
+        succeed("", "topic create builds --partitions 1");
+        succeed(record, "produce builds");
+
+        assertEquals("a\t\\u001b[2J\\u009b\n", consumeInProcess("builds", true));
+        assertEquals(record, consumeInProcess("builds", false));
+    }
+
+    private static String consumeInProcess(String topic, boolean isScreen) throws Exception {
+        List<String> options = List.of("-Dtidemark.screen=" + isScreen, "-Dtidemark.interactive=true");
+        Process process = Processes.java(
+                        options, Tidemark.class.getName(), "consume", topic, "--max=1", "--brokers", broker.address())
+                .redirectErrorStream(false)
+                .start();
+        String out = new String(process.getInputStream().readAllBytes(), UTF_8);
+        assertEquals(0, process.waitFor());
+        return out;
     }
 
     private static void assertFails(int exitCode, String expected, CommandRun run) {

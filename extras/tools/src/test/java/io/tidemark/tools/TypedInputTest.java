@@ -139,7 +139,7 @@ final class TypedInputTest {
         assertEquals(
                 new String("a\n\u010A\uD83D\uDE00\n".getBytes(UTF_8), ISO_8859_1),
                 succeed("", "consume wide --from-beginning --max-messages 2 --timeout-ms 60000"));
-        assertFails("is not UTF-16", run("\u00FF\u00FEodd", "produce wide"));
+        assertFails("is not in that encoding", run("\u00FF\u00FEodd", "produce wide"));
     }
 
     @Test

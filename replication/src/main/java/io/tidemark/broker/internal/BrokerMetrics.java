@@ -6,6 +6,7 @@ import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.metadata.Release;
 import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.metadata.image.ClusterImage;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.metrics.Metric;
 import io.tidemark.metrics.internal.MetricName;
 import io.tidemark.metrics.internal.SnapshotBuilder;
@@ -52,6 +53,10 @@ public final class BrokerMetrics {
     /** Returns the size in bytes of each log on this broker. */
     public Map<PartitionId, Long> replicaSizes() {
         return agents.conductor().replicaSizes();
+    }
+
+    public StorageReport.Disk disk() {
+        return disk.current();
     }
 
     /** Returns the traffic of each topic through this broker, by topic id. */

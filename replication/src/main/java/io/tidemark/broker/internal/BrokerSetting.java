@@ -395,7 +395,7 @@ public record BrokerSetting<T>(
             "indexIntervalBytes",
             STORAGE.define("index.interval.bytes", 4 * KIB)
                     .between(1, GIB)
-                    .describedAs("Log bytes between index entries"));
+                    .describedAs("Log bytes between index entries. A value above 128 KiB counts as that"));
     public static final BrokerSetting<Integer> BATCH_BYTES_MAX = integer(
             "batchBytesMax",
             STORAGE.define("batch.bytes.max", MIB)

@@ -1,8 +1,10 @@
 package io.tidemark.broker.internal;
 
+import io.tidemark.client.internal.admin.ClusterReader;
 import io.tidemark.client.internal.support.RetryTopics;
 import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,7 +49,9 @@ public record ClusterSample(
      * @param oldestUnread by group id; it can be older than the group's offsets
      */
     public record Usage(
-            Map<Integer, StorageReport> storage, Map<PartitionId, Long> latestRecords, Map<String, Long> oldestUnread) {
+            Map<Integer, StorageReport> storage,
+            Map<PartitionId, Long> latestRecords,
+            Map<String, Instant> oldestUnread) {
         public static final Usage NONE = new Usage(Map.of(), Map.of(), Map.of());
 
         private long heapBytes() {
@@ -73,9 +77,8 @@ public record ClusterSample(
                         .sum();
     }
 
-    /** Returns {@link #UNKNOWN} if the partition's leader did not reply. */
-    public long logStart(PartitionId id) {
-        return highWatermarks.containsKey(id) ? logStarts.getOrDefault(id, 0L) : UNKNOWN;
+    public ClusterReader.Progress<PartitionId> progress() {
+        return new ClusterReader.Progress<>(logStarts, highWatermarks, replicaLags);
     }
 
     static long groupBytes(String id, int offsets) {
@@ -100,7 +103,7 @@ public record ClusterSample(
      *
      * @param committed {@link #UNKNOWN} if the group has no offset
      * @param lag {@link #UNKNOWN} without a high watermark
-     * @param waitedMs how long the samples have shown a lag with this committed offset
+     * @param waitedMs how long the samples have shown members and a lag with this committed offset
      */
     public record Offset(String topic, PartitionId partition, long committed, long lag, int waitedMs) {}
 }

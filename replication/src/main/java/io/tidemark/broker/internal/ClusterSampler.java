@@ -101,9 +101,10 @@ public final class ClusterSampler {
             try {
                 RecordEnds recordEnds = new RecordEnds(clock);
                 UsageSampler usage = new UsageSampler(clock);
+                EarlierSamples earlier = new EarlierSamples();
                 do {
                     runner.step();
-                    sample(((ClientAdmin) client.admin()).reader(), recordEnds, usage);
+                    sample(((ClientAdmin) client.admin()).reader(), recordEnds, usage, earlier);
                     isFailing = false;
                 } while (pause(Math.min(PAUSE_EXTRA_MAX_NS, ofOwnGroups.heapBytes() * PAUSE_PER_BYTE_NS)));
             } finally {
@@ -114,12 +115,13 @@ public final class ClusterSampler {
         }
     }
 
-    private void sample(ClusterReader cluster, RecordEnds recordEnds, UsageSampler usage) {
+    private void sample(ClusterReader cluster, RecordEnds recordEnds, UsageSampler usage, EarlierSamples earlier) {
         boolean wantsCluster = isClusterWanted();
         SampleReader reader =
-                new SampleReader(cluster, recordEnds, image.get(), ofOwnGroups, wallClock.time(), groupsBytesMax);
+                new SampleReader(cluster, recordEnds, image.get(), earlier, wallClock.time(), groupsBytesMax);
         ClusterSample sample = wantsCluster ? reader.readCluster() : reader.readGroupsOf(brokerId);
         ofCluster = wantsCluster ? sample.with(usage.read(cluster, image.get(), sample)) : ClusterSample.NONE;
+        earlier.add(sample);
         ofOwnGroups = sample;
     }
 

@@ -4,6 +4,7 @@ import io.tidemark.broker.BrokerConfig;
 import io.tidemark.broker.BrokerState;
 import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metadata.image.Endpoint;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.internal.BrokerSecurity;
 import io.tidemark.transport.InboundLimits;
@@ -37,6 +38,7 @@ public interface ProtocolListener extends Agent {
             BooleanSupplier isLapsed,
             Supplier<ClusterImage> image,
             Supplier<Map<PartitionId, Long>> replicaSizes,
+            Supplier<StorageReport.Disk> disk,
             NanoClock clock,
             EpochClock wallClock) {}
 

@@ -29,7 +29,7 @@ final class SampleReader {
     private final RecordEnds recordEnds;
     private final ClusterImage image;
     private final long timeMs;
-    private final Map<String, List<ClusterSample.Offset>> previous = new HashMap<>();
+    private final Map<String, List<ClusterSample.Offset>> previous;
     private final int elapsedMs;
 
     // Written by the client's thread while this one waits for the groups.
@@ -43,12 +43,12 @@ final class SampleReader {
             ClusterReader cluster,
             RecordEnds recordEnds,
             ClusterImage image,
-            ClusterSample last,
+            EarlierSamples earlier,
             long timeMs,
             long groupsBytesMax) {
         this.recordEnds = recordEnds;
-        this.elapsedMs = (int) Math.max(0, Math.min(ELAPSED_MAX_MS, timeMs - last.timeMs()));
-        last.groups().forEach(group -> previous.put(group.id(), group.offsets()));
+        this.elapsedMs = (int) Math.max(0, Math.min(ELAPSED_MAX_MS, timeMs - earlier.lastTimeMs()));
+        this.previous = earlier.offsets();
         this.bytesLeft = groupsBytesMax;
         this.cluster = cluster;
         this.image = image;
@@ -137,8 +137,9 @@ final class SampleReader {
             }
         }
         GroupReply.Summary group = description.group();
-        SampledOffsets sampled =
-                new SampledOffsets(offsets, previous.getOrDefault(group.group(), List.of()), elapsedMs);
+        // The wait pauses without members, but it does not restart, so that a consumer that keeps failing gets stuck.
+        int waitedMs = description.members().isEmpty() ? 0 : elapsedMs;
+        SampledOffsets sampled = new SampledOffsets(offsets, previous.getOrDefault(group.group(), List.of()), waitedMs);
         allOffsets.add(sampled);
         groups.add(new ClusterSample.Group(
                 group.group(),

@@ -1,6 +1,6 @@
 package io.tidemark.broker.internal;
 
-import io.tidemark.client.internal.Lag;
+import io.tidemark.client.internal.admin.Lag;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.partition.PartitionId;
 import java.util.AbstractList;
@@ -42,7 +42,7 @@ final class SampledOffsets extends AbstractList<ClusterSample.Offset> {
     private final long[] committed;
     private final int[] waitedMs;
 
-    /** Compares the offsets with the group's in the previous sample, which is {@code elapsedMs} older. */
+    /** Compares the offsets with the group's in the previous sample, and adds {@code elapsedMs} to each wait. */
     SampledOffsets(Map<Partition, Long> offsets, List<ClusterSample.Offset> previous, int elapsedMs) {
         this.partitions = offsets.keySet().toArray(new Partition[0]);
         this.committed = offsets.values().stream().mapToLong(Long::longValue).toArray();

@@ -1,12 +1,13 @@
 package io.tidemark.broker.internal;
 
-import io.tidemark.client.internal.Lag;
 import io.tidemark.client.internal.admin.ClusterReader;
+import io.tidemark.client.internal.admin.Lag;
 import io.tidemark.client.internal.admin.RecordTimes;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -28,7 +29,7 @@ final class UsageSampler {
 
     private final NanoClock clock;
     private Map<PartitionId, Long> latestRecords = Map.of();
-    private Map<String, Long> oldestUnread = Map.of();
+    private Map<String, Instant> oldestUnread = Map.of();
     private long searchAtNs;
 
     UsageSampler(NanoClock clock) {
@@ -52,11 +53,8 @@ final class UsageSampler {
 
     private void search(ClusterReader cluster, ClusterImage image, ClusterSample sample) {
         RecordTimes<PartitionId> times = new RecordTimes<>();
-        sample.highWatermarks().forEach((id, end) -> {
-            if (end > sample.logStart(id)) {
-                times.wantLast(id, end);
-            }
-        });
+        ClusterReader.Progress<PartitionId> progress = sample.progress();
+        times.wantLast(progress);
         sample.groups().stream()
                 .flatMap(group -> group.offsets().stream())
                 .filter(offset -> offset.lag() > 0)
@@ -64,29 +62,25 @@ final class UsageSampler {
                 .forEach(offset -> times.want(
                         offset.partition(),
                         sample.highWatermarks().getOrDefault(offset.partition(), 0L),
-                        position(sample, offset)));
+                        position(progress, offset)));
         cluster.read(times, id -> name(image, id));
 
-        Map<PartitionId, Long> latest = new HashMap<>();
-        sample.highWatermarks().forEach((id, end) -> {
-            if (end == sample.logStart(id) || times.recordEnd(id) != RecordTimes.NONE) {
-                latest.put(id, times.lastTimestamp(id));
-            }
-        });
-        latestRecords = latest;
+        latestRecords = times.lastTimestamps(progress);
         oldestUnread = new HashMap<>();
-        // An unknown timestamp is negative, and so makes the minimum unknown too.
-        sample.groups()
-                .forEach(group -> group.offsets().stream()
-                        .filter(offset ->
-                                offset.lag() > 0 && times.mayHaveRecords(offset.partition(), position(sample, offset)))
-                        .mapToLong(offset -> times.timestampFrom(offset.partition(), position(sample, offset)))
-                        .min()
-                        .ifPresent(timestamp -> oldestUnread.put(group.id(), timestamp)));
+        for (ClusterSample.Group group : sample.groups()) {
+            Lag.Total total = new Lag.Total();
+            for (ClusterSample.Offset offset : group.offsets()) {
+                long position = position(progress, offset);
+                if (times.mayHaveRecords(offset.partition(), position)) {
+                    total.add(offset.lag(), times.timestampFrom(offset.partition(), position));
+                }
+            }
+            oldestUnread.compute(group.id(), (id, none) -> total.oldestUnread());
+        }
     }
 
-    private static long position(ClusterSample sample, ClusterSample.Offset offset) {
-        return Lag.position(offset.committed(), sample.logStart(offset.partition()));
+    private static long position(ClusterReader.Progress<PartitionId> progress, ClusterSample.Offset offset) {
+        return Lag.position(offset.committed(), progress.logStart(offset.partition()));
     }
 
     private static @Nullable TopicPartition name(ClusterImage image, PartitionId id) {

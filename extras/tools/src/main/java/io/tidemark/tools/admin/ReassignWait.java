@@ -9,6 +9,7 @@ import io.tidemark.client.internal.admin.ClusterReport;
 import io.tidemark.client.internal.admin.MoveTargets;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.tools.system.Machine;
+import io.tidemark.tools.system.Screen;
 import io.tidemark.tools.system.Terminal;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -105,7 +106,7 @@ final class ReassignWait {
                     moves.stream().filter(move -> move.status == Status.MOVED).count();
             boolean isOver = Machine.nanoTime() - beganNs > seconds * SECOND_NS;
             if (terminal.isInteractive()) {
-                terminal.err().print("\r" + bar(moved, moves.size()));
+                Screen.unescaped(terminal.err()).print("\r" + bar(moved, moves.size()));
             }
             Map<Integer, String> stuck = targets.givenUp();
             boolean canProceed = moves.stream()

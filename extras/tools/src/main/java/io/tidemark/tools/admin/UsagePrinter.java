@@ -3,11 +3,10 @@ package io.tidemark.tools.admin;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.BrokerUsage;
 import io.tidemark.client.PartitionUsage;
-import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicUsage;
+import io.tidemark.client.internal.admin.UsageFigures;
 import io.tidemark.metadata.SlowestGroup;
-import io.tidemark.metadata.image.TopicConfig;
-import io.tidemark.tools.cli.Cells;
+import io.tidemark.text.Cells;
 import io.tidemark.tools.cli.JsonText;
 import io.tidemark.tools.cli.Table;
 import io.tidemark.tools.system.Machine;
@@ -16,7 +15,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /** The figures that {@code --long} adds for topics, partitions and brokers, as tables and as JSON. Stateless. */
@@ -31,39 +29,10 @@ final class UsagePrinter {
                     usage.partitions().size(),
                     usage.topic().replicationFactor(),
                     Cells.sizeIfKnown(usage.sizeBytes()),
-                    retention(usage),
+                    UsageFigures.retentionText(usage),
                     latest(usage.latestRecord(), usage.isLatestRecordKnown()));
         }
         return table;
-    }
-
-    private static @Nullable String retention(TopicUsage usage) {
-        Long ms = usage.retentionMs();
-        Long bytes = usage.retentionBytes();
-        if (ms == null) {
-            return null;
-        }
-        StringJoiner limits = new StringJoiner(", ").setEmptyValue("no limit");
-        if (cleanupPolicy(usage.topic()).contains(TopicConfig.COMPACT)) {
-            limits.add("compact");
-        }
-        Map<String, String> settings = usage.topic().settings();
-        if (TopicConfig.deletesConsumed(settings)) {
-            long ageMs = Long.parseLong(settings.getOrDefault(TopicConfig.RETENTION_CONSUMED_MS, "0"));
-            limits.add(
-                    ageMs == 0
-                            ? "until consumed"
-                            : "until consumed and " + Cells.time(Duration.ofMillis(ageMs)) + " old");
-        }
-        if (ms >= 0 && ms < Long.MAX_VALUE) {
-            limits.add(Cells.time(Duration.ofMillis(ms)));
-        }
-        if (bytes == null) {
-            limits.add("default size limit");
-        } else if (bytes >= 0 && bytes < Long.MAX_VALUE) {
-            limits.add(Cells.size(bytes) + " per partition");
-        }
-        return limits.toString();
     }
 
     /** Says what keeps the records of a topic with {@code retention.consumed.ms}. Null stands for unknown. */
@@ -78,12 +47,8 @@ final class UsagePrinter {
         return slowest.records() == 0 ? "every group has consumed all records" : slowest.advice(topic);
     }
 
-    private static String cleanupPolicy(TopicDescription topic) {
-        return topic.settings().getOrDefault(TopicConfig.CLEANUP_POLICY, TopicConfig.DELETE);
-    }
-
     private static @Nullable String latest(@Nullable Instant time, boolean isKnown) {
-        return time != null ? Cells.age(time, Machine.now()) : isKnown ? Table.NONE : null;
+        return time != null ? Cells.age(Duration.between(time, Machine.now())) : isKnown ? Table.NONE : null;
     }
 
     static Table partitions(TopicUsage topic) {
@@ -127,11 +92,10 @@ final class UsagePrinter {
         return table;
     }
 
-    /** Rounds up, as {@code df} does. */
     private static @Nullable String percentFull(BrokerUsage broker) {
         Long used = broker.usedBytes();
         Long free = broker.freeBytes();
-        return used == null || free == null ? null : (int) Math.ceil(100.0 * used / (used + free)) + "%";
+        return used == null || free == null ? null : UsageFigures.percentFull(used, free) + "%";
     }
 
     static void writeTopics(JsonGenerator json, List<TopicUsage> topics) throws IOException {
@@ -149,7 +113,7 @@ final class UsagePrinter {
 
     static void writeFields(JsonGenerator json, TopicUsage usage) throws IOException {
         json.writeObjectField("sizeBytes", usage.sizeBytes());
-        json.writeStringField("cleanupPolicy", cleanupPolicy(usage.topic()));
+        json.writeStringField("cleanupPolicy", UsageFigures.cleanupPolicy(usage.topic()));
         json.writeObjectField("retentionMs", usage.retentionMs());
         json.writeObjectField("retentionBytes", usage.retentionBytes());
         JsonText.writeTime(json, "latestRecord", usage.latestRecord());

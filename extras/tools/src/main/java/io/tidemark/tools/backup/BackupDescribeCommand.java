@@ -2,7 +2,7 @@ package io.tidemark.tools.backup;
 
 import io.tidemark.backup.BackupDescription;
 import io.tidemark.backup.BackupStatus;
-import io.tidemark.tools.cli.Cells;
+import io.tidemark.text.Cells;
 import io.tidemark.tools.cli.UnitOptions;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;

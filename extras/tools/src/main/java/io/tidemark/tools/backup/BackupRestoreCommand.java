@@ -2,7 +2,7 @@ package io.tidemark.tools.backup;
 
 import io.tidemark.backup.Restore;
 import io.tidemark.client.Client;
-import io.tidemark.tools.cli.Cells;
+import io.tidemark.text.Cells;
 import io.tidemark.tools.cli.ClusterOptions;
 import io.tidemark.tools.cli.UnitOptions;
 import java.time.Instant;

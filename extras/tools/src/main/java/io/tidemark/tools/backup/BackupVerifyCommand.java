@@ -2,7 +2,7 @@ package io.tidemark.tools.backup;
 
 import io.tidemark.backup.Backup;
 import io.tidemark.backup.BackupVerification;
-import io.tidemark.tools.cli.Cells;
+import io.tidemark.text.Cells;
 import java.util.List;
 import picocli.CommandLine.Command;
 

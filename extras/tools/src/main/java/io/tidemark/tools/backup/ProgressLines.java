@@ -1,7 +1,7 @@
 package io.tidemark.tools.backup;
 
 import io.tidemark.log.RemoteLog;
-import io.tidemark.tools.cli.Cells;
+import io.tidemark.text.Cells;
 import io.tidemark.tools.system.Machine;
 import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;

@@ -6,7 +6,6 @@ import io.tidemark.tools.system.Terminal;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -32,14 +31,7 @@ public final class Errors implements IExecutionExceptionHandler, IParameterExcep
     @Override
     public int handleParseException(ParameterException e, String[] args) {
         String command = e.getCommandLine().getCommandSpec().qualifiedName();
-        List<String> typed = new ArrayList<>(List.of(args));
-        ParseResult parsed =
-                e.getCommandLine().getCommandSpec().root().commandLine().getParseResult();
-        if (parsed != null) {
-            // These include the content of each @FILE.
-            typed.addAll(parsed.expandedArgs());
-        }
-        report(command + ": " + e.getMessage() + suggestion(e) + "; see '" + command + " --help'", e, typed);
+        report(command + ": " + e.getMessage() + suggestion(e) + "; see '" + command + " --help'", e, List.of(args));
         return ExitCode.USAGE;
     }
 

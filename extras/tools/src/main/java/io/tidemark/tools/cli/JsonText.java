@@ -7,12 +7,15 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Prints JSON values, one per line, with control and direction characters escaped. */
 public final class JsonText {
+    private static final JsonFactory FACTORY = new JsonFactory();
+
     private JsonText() {}
 
     /** Writes one JSON value. */
@@ -21,12 +24,13 @@ public final class JsonText {
     }
 
     public static void print(PrintStream out, Body body) {
-        out.println(of(body));
+        // Much faster than println, which encodes through two writers.
+        out.writeBytes(of(body).concat(System.lineSeparator()).getBytes(StandardCharsets.UTF_8));
     }
 
     public static String of(Body body) {
         StringWriter text = new StringWriter();
-        try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
+        try (JsonGenerator json = FACTORY.createGenerator(text)) {
             body.write(json);
         } catch (IOException e) {
             throw new UncheckedIOException(e);

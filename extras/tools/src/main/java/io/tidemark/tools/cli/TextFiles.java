@@ -1,7 +1,7 @@
 package io.tidemark.tools.cli;
 
 import io.tidemark.coordination.internal.support.TypedPath;
-import io.tidemark.coordination.internal.support.TypedText;
+import io.tidemark.coordination.internal.support.TypedProperties;
 import io.tidemark.text.LogText;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.LocalFiles;
@@ -29,7 +29,7 @@ public final class TextFiles {
             return new Properties();
         }
         try {
-            return TypedText.properties(LocalFiles.read(file, "configuration", "correct " + option));
+            return TypedProperties.parse(LocalFiles.read(file, "configuration", "correct " + option), file);
         } catch (IllegalArgumentException e) {
             throw new CommandFailure(
                     "the configuration is not a valid properties file: file=" + file + ", cause=" + e.getMessage(), e);

@@ -7,6 +7,7 @@ import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerConfig;
 import io.tidemark.client.OffsetReset;
+import io.tidemark.client.PartitionUsage;
 import io.tidemark.client.RecordHeader;
 import io.tidemark.client.TidemarkException;
 import io.tidemark.client.TopicDescription;
@@ -160,7 +161,7 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
             if (group != null) {
                 shutdown.hold();
             }
-            printRecords(consumer, progress, shutdown);
+            printRecords(client.admin(), consumer, progress, shutdown);
             progress.commit();
         }
     }
@@ -297,8 +298,9 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
         }
     }
 
-    private void printRecords(Consumer consumer, ConsumeProgress progress, Shutdown shutdown) {
+    private void printRecords(Admin admin, Consumer consumer, ConsumeProgress progress, Shutdown shutdown) {
         long printed = 0;
+        long printedAtTimeout = -1;
         progress.resetIdleTime();
         while (printed < max && !out().checkError() && !shutdown.isRequested()) {
             List<ConsumedRecord> records = poll(consumer);
@@ -308,10 +310,37 @@ public final class ConsumeCommand extends ClientCommand implements Runnable {
             if (count > 0) {
                 progress.onPrinted(records, count);
             }
-            if (timeoutSeconds != null && progress.isIdleFor(timeoutSeconds)) {
-                return;
+            double graceSeconds = printed == printedAtTimeout ? REFETCH_TIMEOUT.toSeconds() : 0;
+            if (timeoutSeconds != null && progress.isIdleFor(timeoutSeconds + graceSeconds)) {
+                // A group's next run continues where this one ends.
+                List<Integer> unread = group == null ? unread(admin, consumer) : List.of();
+                if (unread.isEmpty()) {
+                    return;
+                } else if (printed == printedAtTimeout) {
+                    out().flush();
+                    throw new CommandFailure(
+                            "the timeout has ended the output before the end of some partitions: topic="
+                                    + topic + ", partitions=" + unread
+                                    + "; look for an offline partition with 'topic describe'"
+                                    + " and for an open transaction with 'transaction list', or raise --timeout");
+                }
+                // The records may have arrived just now.
+                printedAtTimeout = printed;
             }
         }
+    }
+
+    /** Returns the assigned partitions that have further offsets, or whose end is unknown. */
+    private List<Integer> unread(Admin admin, Consumer consumer) {
+        List<PartitionUsage> all = admin.topicUsage(List.of(topic)).get(0).partitions();
+        return consumer.assignment().stream()
+                .filter(name -> {
+                    Long end = all.get(name.partition()).endOffset();
+                    return end == null || consumer.position(name) < end;
+                })
+                .map(TopicPartition::partition)
+                .sorted()
+                .toList();
     }
 
     private void print(PrintStream out, ConsumedRecord record) {

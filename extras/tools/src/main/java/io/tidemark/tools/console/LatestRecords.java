@@ -3,7 +3,7 @@ package io.tidemark.tools.console;
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.Consumer;
 import io.tidemark.log.TopicPartition;
-import io.tidemark.tools.cli.Cells;
+import io.tidemark.text.Cells;
 import io.tidemark.tools.system.CommandFailure;
 import io.tidemark.tools.system.Machine;
 import java.time.Duration;

@@ -4,21 +4,16 @@ import io.tidemark.client.Acks;
 import io.tidemark.client.Client;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerConfig;
-import io.tidemark.client.SendCallback;
+import io.tidemark.client.RecordHeader;
 import io.tidemark.log.Compression;
-import io.tidemark.log.RecordHeaders;
 import io.tidemark.tools.cli.ClientCommand;
 import io.tidemark.tools.system.CommandFailure;
 import java.io.IOException;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,19 +25,17 @@ import picocli.CommandLine.Option;
         description = {
             "Sends each line of standard input as a record, and reports on standard error how many "
                     + "were acknowledged.",
-            "Stops at the first line that fails."
+            "Lines without a key go to one partition, so they keep their order. Stops at the first line that fails."
         })
 public final class ProduceCommand extends ClientCommand implements Callable<Integer> {
 
     @Mixin
     private TopicArgument topicArgument = new TopicArgument();
 
-    private String topic = "";
-
     @Option(
             names = "--partition",
             paramLabel = "N",
-            description = "The partition to send to (default: by key, or round-robin if there is no key).")
+            description = "The partition to send to (default: by key, and one for all lines without a key).")
     private @Nullable Integer partition;
 
     @Option(
@@ -63,8 +56,17 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
             description = "The compression codec (default: none).")
     private @Nullable Compression compression;
 
-    @Option(names = "--keep-cr", description = "Keep the CR of a line that ends with CRLF, and do not convert UTF-16.")
+    @Option(
+            names = "--keep-cr",
+            description = "Send the exact bytes between LFs: keep CR and UTF-16, and without --key-separator also a"
+                    + " byte order mark and blank lines at the end.")
     private boolean keepCr;
+
+    @Option(
+            names = "--json",
+            description = "Read records as 'consume --json' prints them, with their keys, values, headers and"
+                    + " timestamps. {\"key\":\"k\",\"value\":null} is a tombstone.")
+    private boolean json;
 
     @Option(
             names = "--header",
@@ -72,60 +74,21 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
             description = "A header to add to every record; may be repeated.")
     private List<String> headers = List.of();
 
-    /** Counts the outcomes; called by the client's thread. */
-    private static final class Outcomes {
-        private final AtomicLong acknowledged = new AtomicLong();
-        private final AtomicReference<@Nullable CommandFailure> failure = new AtomicReference<>();
-
-        SendCallback ofLine(long number) {
-            return (position, failed) -> {
-                if (failed == null) {
-                    acknowledged.incrementAndGet();
-                } else if (failure.get() == null) {
-                    failure.compareAndSet(
-                            null, new CommandFailure(failed.getMessage() + " (line=" + number + ")", failed));
-                }
-            };
-        }
-    }
-
     @Override
     public Integer call() throws IOException {
-        topic = topicArgument.require(spec().commandLine());
-        RecordHeaders each = headers();
+        String topic = topicArgument.require(spec().commandLine());
+        if (json && (keySeparator != null || keepCr)) {
+            throw usageError("--json reads keys and bytes from its fields; leave out --key-separator and --keep-cr");
+        }
+        List<RecordHeader> added = headers.stream().map(ProduceCommand::header).toList();
         byte[] separator = keySeparator == null ? null : typedBytes("--key-separator", keySeparator);
         ProducerConfig config = config();
-        Outcomes outcomes = new Outcomes();
-        long sent = 0;
-        long blankLines = 0;
         try (Client client = cluster.connect();
                 Producer producer = client.producer(config)) {
-            ByteLines lines = new ByteLines(
-                    keepCr ? terminal().in() : Utf16Input.ifMarked(terminal().in()), keepCr);
-            try {
-                for (byte[] line = lines.next(); line != null && outcomes.failure.get() == null; line = lines.next()) {
-                    byte[] content = sent + blankLines == 0 ? firstLine(line) : line;
-                    if (separator != null && isBlank(content) && indexOf(content, separator) < 0) {
-                        blankLines++;
-                    } else if (blankLines > 0) {
-                        throw missingSeparator(sent + 1);
-                    } else {
-                        send(producer, content, separator, sent + 1, each, outcomes.ofLine(sent + 1));
-                        sent++;
-                    }
-                }
-                if (blankLines > 0) {
-                    err().println("ignored blank lines at the end of the input: lines=" + blankLines);
-                }
-            } catch (CommandFailure badLine) {
-                outcomes.failure.compareAndSet(null, badLine);
-            }
-            producer.flush();
-        }
-        err().println("sent " + sent + ", acknowledged " + outcomes.acknowledged.get());
-        CommandFailure failure = outcomes.failure.get();
-        if (failure != null) {
-            throw failure;
+            RecordInput input = json
+                    ? new JsonRecords(terminal().in(), topic)
+                    : new LineRecords(terminal(), topic, separator, keepCr);
+            new InputSender(client, producer, partition, config.partitioner() != null).sendAll(input, added, err());
         }
         return 0;
     }
@@ -144,96 +107,23 @@ public final class ProduceCommand extends ClientCommand implements Callable<Inte
         return ProducerConfig.from(properties);
     }
 
-    /** Removes a byte order mark from keyed input, where it would send the first key to another partition. */
-    private byte[] firstLine(byte[] line) {
-        warnOfUtf16(line);
-        if (keySeparator == null
-                || line.length < 3
-                || !HexFormat.of().formatHex(line, 0, 3).equals("efbbbf")) {
-            return line;
+    private static RecordHeader header(String typed) {
+        int at = typed.indexOf('=');
+        if (at < 1) {
+            throw new CommandFailure("--header must be KEY=VALUE: header=" + typed);
         }
-        err().println("ignored the byte order mark at the start of the input");
-        return Arrays.copyOfRange(line, 3, line.length);
-    }
-
-    private static boolean isBlank(byte[] line) {
-        for (byte each : line) {
-            if (each != ' ' && each != '\t' && each != '\r') {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private CommandFailure missingSeparator(long number) {
-        return new CommandFailure("a line has no key separator: line=" + number + ", keySeparator=" + keySeparator
-                + ("\\t".equals(keySeparator)
-                        ? "; that is a backslash and a t; for a tab, write $'\\t' in Bash"
-                        : "; correct the input or omit --key-separator"));
-    }
-
-    private void warnOfUtf16(byte[] firstLine) {
-        if (firstLine.length >= 2 && HexFormat.of().formatHex(firstLine, 0, 2).matches("fffe|feff")) {
-            err().println("warning: the input looks like UTF-16, but is split at each byte 0x0A and sent"
-                    + " unchanged; omit --keep-cr to convert it");
-        }
+        String key = typed.substring(0, at);
+        byte[] bytes = typedBytes("--header", typed);
+        return new RecordHeader(key, Arrays.copyOfRange(bytes, typedBytes("--header", key).length + 1, bytes.length));
     }
 
     /** Reverses the JVM's decoding of an argument, which replaces bytes that are invalid in the locale. */
     private static byte[] typedBytes(String option, String text) {
         Charset charset = Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"));
-        if (text.contains("\uFFFD")) {
+        if (text.contains("\uFFFD") || !charset.newEncoder().canEncode(text)) {
             throw new CommandFailure(option + " has bytes that are invalid in this locale: charset=" + charset
                     + "; use ASCII, or set LC_ALL to a locale with their encoding");
         }
-        return text.getBytes(charset.newEncoder().canEncode(text) ? charset : StandardCharsets.UTF_8);
-    }
-
-    private static int indexOf(byte[] line, byte[] separator) {
-        for (int at = 0; at <= line.length - separator.length; at++) {
-            if (Arrays.equals(line, at, at + separator.length, separator, 0, separator.length)) {
-                return at;
-            }
-        }
-        return -1;
-    }
-
-    private RecordHeaders headers() {
-        RecordHeaders all = new RecordHeaders();
-        for (String header : headers) {
-            int at = header.indexOf('=');
-            if (at < 1) {
-                throw new CommandFailure("--header must be KEY=VALUE: header=" + header);
-            }
-            byte[] bytes = typedBytes("--header", header);
-            all.add(
-                    header.substring(0, at),
-                    Arrays.copyOfRange(bytes, indexOf(bytes, new byte[] {'='}) + 1, bytes.length));
-        }
-        return all;
-    }
-
-    private void send(
-            Producer producer,
-            byte[] line,
-            byte @Nullable [] separator,
-            long number,
-            RecordHeaders each,
-            SendCallback callback) {
-        byte[] key = null;
-        byte[] value = line;
-        if (separator != null) {
-            int at = indexOf(line, separator);
-            if (at < 0) {
-                throw missingSeparator(number);
-            }
-            key = Arrays.copyOf(line, at);
-            value = Arrays.copyOfRange(line, at + separator.length, line.length);
-        }
-        if (partition == null) {
-            producer.send(topic, key, value, each, callback);
-        } else {
-            producer.send(topic, partition, key, value, each, callback);
-        }
+        return text.getBytes(charset);
     }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.tools.demo;
 
 import io.tidemark.tools.system.Machine;
+import io.tidemark.tools.system.Screen;
 import io.tidemark.tools.system.Terminal;
 import java.util.Locale;
 
@@ -63,7 +64,7 @@ final class ProgressPrinter {
     /** Makes room for other output. Uses no escape sequence, which a Windows console may print literally. */
     synchronized void eraseProgress() {
         if (openLineLength > 0) {
-            terminal.err().print("\r" + " ".repeat(openLineLength) + "\r");
+            Screen.unescaped(terminal.err()).print("\r" + " ".repeat(openLineLength) + "\r");
             terminal.err().flush();
             openLineLength = 0;
         }

@@ -3,13 +3,14 @@ package io.tidemark.tools.group;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.client.Client;
 import io.tidemark.client.ConsumerGroupLags;
+import io.tidemark.text.Cells;
 import io.tidemark.text.LogText;
-import io.tidemark.tools.cli.Cells;
 import io.tidemark.tools.cli.ClientCommand;
 import io.tidemark.tools.cli.JsonText;
 import io.tidemark.tools.cli.Table;
 import io.tidemark.tools.system.Machine;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -65,7 +66,9 @@ final class GroupListCommand extends ClientCommand implements Runnable {
 
     private static @Nullable String oldestUnread(ConsumerGroupLags.Group group) {
         Instant oldest = group.oldestUnread();
-        return oldest != null ? Cells.age(oldest, Machine.now()) : Objects.equals(group.lag(), 0L) ? Table.NONE : null;
+        return oldest != null
+                ? Cells.age(Duration.between(oldest, Machine.now()))
+                : Objects.equals(group.lag(), 0L) ? Table.NONE : null;
     }
 
     private static void write(JsonGenerator json, List<ConsumerGroupLags.Group> groups) throws IOException {

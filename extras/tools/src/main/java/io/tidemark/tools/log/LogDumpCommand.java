@@ -4,6 +4,8 @@ import io.tidemark.text.LogText;
 import io.tidemark.tools.cli.Subcommand;
 import io.tidemark.tools.verify.LogDump;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
@@ -40,7 +42,9 @@ final class LogDumpCommand extends Subcommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Consumer<String> lines = line -> out().println(LogText.escapeWhole(line));
+        PrintStream out = out();
+        Consumer<String> lines = line -> out.writeBytes(
+                LogText.escapeWhole(line).concat(System.lineSeparator()).getBytes(StandardCharsets.UTF_8));
         LogDump dump = json ? LogDump.json(lines, records) : LogDump.text(lines, records);
         dump.indexes(indexes)
                 .openWith(new CodecOpener())

@@ -33,14 +33,16 @@ final class WindowsConsole {
     /** Wraps standard input if it is a console. Java can tell only if standard output is one too. */
     static InputStream input(InputStream stream) {
         Charset codePage = codePage("stdout");
-        Console console = codePage == null ? null : System.console();
-        return codePage != null && console != null && isTerminal(console) ? new Input(stream, codePage) : stream;
+        return codePage != null && isPresent() ? new Input(stream, codePage) : stream;
     }
 
-    /** JDK 22 to 24 also have a console object for redirected streams. */
-    private static boolean isTerminal(Console console) {
+    /** Whether standard input and output are a terminal. JDK 22 to 24 also have a console for redirected streams. */
+    @SuppressWarnings("SystemConsoleNull") // Also checks isTerminal where that exists.
+    static boolean isPresent() {
+        Console console = System.console();
         try {
-            return (Boolean) Console.class.getMethod("isTerminal").invoke(console);
+            return console != null
+                    && (Boolean) Console.class.getMethod("isTerminal").invoke(console);
         } catch (ReflectiveOperationException beforeJdk22) {
             return true;
         }

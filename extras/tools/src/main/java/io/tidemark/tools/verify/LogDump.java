@@ -1,17 +1,15 @@
 package io.tidemark.tools.verify;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.tidemark.log.memory.Utf8;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.LinkedHashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,6 +22,7 @@ public final class LogDump {
     private final Consumer<String> out;
     private final boolean withRecords;
     private final boolean asJson;
+    private final StringBuilder line = new StringBuilder();
     private Function<Path, Set<Path>> staleFiles = directory -> Set.of();
     private boolean withIndexes;
     private BatchOpener opener = batch -> {
@@ -126,7 +125,7 @@ public final class LogDump {
                 }
                 shown = batch.file();
                 boolean isAborted = transactions.isAborted(batch);
-                print(batchFields(batch, isAborted));
+                dumpBatch(batch, isAborted);
                 batches++;
                 records += batch.recordCount();
                 if (withRecords) {
@@ -156,59 +155,56 @@ public final class LogDump {
             out.accept("file=" + file);
         }
         for (Map<String, Object> entry : IndexReader.read(file)) {
-            Map<String, Object> fields = new LinkedHashMap<>();
             if (asJson) {
-                fields.put("file", file.toString());
+                field("file", file.toString());
             }
-            fields.putAll(entry);
-            print(fields);
+            entry.forEach(this::field);
+            endLine("");
         }
     }
 
-    private Map<String, Object> batchFields(LoggedBatch batch, boolean isAborted) {
-        Map<String, Object> fields = new LinkedHashMap<>();
+    private void dumpBatch(LoggedBatch batch, boolean isAborted) {
         if (asJson) {
-            fields.put("file", batch.file().toString());
+            field("file", batch.file().toString());
         }
-        fields.put("baseOffset", batch.baseOffset());
-        fields.put("lastOffset", batch.lastOffset());
-        fields.put("count", batch.recordCount());
-        fields.put("leaderEpoch", batch.leaderEpoch());
-        fields.put("producerId", batch.producerId());
-        fields.put("producerEpoch", batch.producerEpoch());
-        fields.put("baseSequence", batch.baseSequence());
-        fields.put("baseTimestamp", batch.baseTimestamp());
-        fields.put("maxTimestamp", batch.maxTimestamp());
-        fields.put("timestampType", batch.isAppendTime() ? "append" : "create");
-        fields.put("position", batch.position());
-        fields.put("size", batch.size());
-        fields.put("crc", String.format("0x%08x", batch.storedChecksum()));
-        fields.put("compression", batch.compression());
-        fields.put("transactional", batch.isTransactional());
-        fields.put("control", batch.isControl());
+        field("baseOffset").append(batch.baseOffset());
+        field("lastOffset").append(batch.lastOffset());
+        field("count").append(batch.recordCount());
+        field("leaderEpoch").append(batch.leaderEpoch());
+        field("producerId").append(batch.producerId());
+        field("producerEpoch").append(batch.producerEpoch());
+        field("baseSequence").append(batch.baseSequence());
+        field("baseTimestamp").append(batch.baseTimestamp());
+        field("maxTimestamp").append(batch.maxTimestamp());
+        field("timestampType", batch.isAppendTime() ? "append" : "create");
+        field("position").append(batch.position());
+        field("size").append(batch.size());
+        field("crc", "0x" + HexFormat.of().toHexDigits((int) batch.storedChecksum()));
+        field("compression", batch.compression());
+        field("transactional").append(batch.isTransactional());
+        field("control").append(batch.isControl());
         if (isAborted) {
-            fields.put("aborted", true);
+            field("aborted").append(true);
         }
-        return fields;
+        endLine("");
     }
 
     private void dumpRecords(LoggedBatch batch, boolean isAborted) throws IOException {
         RecordWalk walk = batch.records(opener);
         for (LoggedRecord record = walk.next(); record != null; record = walk.next()) {
-            Map<String, Object> fields = new LinkedHashMap<>();
-            fields.put("offset", record.offset());
-            fields.put("timestamp", record.timestamp());
-            fields.put("headers", record.headers());
+            field("offset").append(record.offset());
+            field("timestamp").append(record.timestamp());
+            field("headers", record.headers());
             if (batch.isControl()) {
-                fields.put("marker", TransactionOutcomes.marker(record.key()));
+                field("marker", TransactionOutcomes.marker(record.key()));
             }
             if (isAborted) {
-                fields.put("aborted", true);
+                field("aborted").append(true);
             }
             for (Content content : List.of(Content.of("key", record.key()), Content.of("value", record.value()))) {
-                fields.put(content.name(), content.text());
+                field(content.name(), content.text());
             }
-            print("  ", fields);
+            endLine("  ");
         }
     }
 
@@ -220,15 +216,12 @@ public final class LogDump {
             if (bytes == null) {
                 return new Content(name, null);
             }
-            try {
-                return new Content(
-                        name, UTF_8.newDecoder().decode(bytes.duplicate()).toString());
-            } catch (CharacterCodingException binary) {
-                return new Content(
-                        name + BASE64,
-                        UTF_8.decode(Base64.getEncoder().encode(bytes.duplicate()))
-                                .toString());
-            }
+            byte[] copy = new byte[bytes.remaining()];
+            bytes.get(bytes.position(), copy);
+            String text = Utf8.decodeOrNull(copy);
+            return text != null
+                    ? new Content(name, text)
+                    : new Content(name + BASE64, Base64.getEncoder().encodeToString(copy));
         }
 
         void appendField(StringBuilder line) {
@@ -241,22 +234,25 @@ public final class LogDump {
         }
     }
 
-    private void print(Map<String, Object> fields) {
-        print("", fields);
+    /** Starts a field, and returns the line for its value. */
+    private StringBuilder field(String name) {
+        if (asJson) {
+            return line.append(line.isEmpty() ? "{\"" : ",\"").append(name).append("\":");
+        }
+        return (line.isEmpty() ? line : line.append(' ')).append(name).append('=');
     }
 
-    private void print(String indent, Map<String, Object> fields) {
-        StringBuilder line = new StringBuilder();
-        fields.forEach((name, value) -> {
-            line.append(line.length() == 0 ? "" : asJson ? "," : " ");
-            if (asJson) {
-                appendJson(quote(line, name).append(':'), value);
-            } else {
-                line.append(name).append('=');
-                appendText(line, value);
-            }
-        });
-        out.accept(asJson ? "{" + line + "}" : indent + line);
+    private void field(String name, @Nullable Object value) {
+        if (asJson) {
+            appendJson(field(name), value);
+        } else {
+            appendText(field(name), value);
+        }
+    }
+
+    private void endLine(String indent) {
+        out.accept((asJson ? line.append('}') : line.insert(0, indent)).toString());
+        line.setLength(0);
     }
 
     private static void appendJson(StringBuilder line, @Nullable Object value) {
@@ -306,7 +302,7 @@ public final class LogDump {
             if (c == '"' || c == '\\') {
                 line.append('\\').append(c);
             } else if (c < ' ') {
-                line.append(String.format("\\u%04x", (int) c));
+                line.append("\\u").append(HexFormat.of().toHexDigits(c));
             } else {
                 line.append(c);
             }

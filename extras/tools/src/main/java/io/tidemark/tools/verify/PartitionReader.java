@@ -16,6 +16,7 @@ public final class PartitionReader implements AutoCloseable {
     private final List<Path> segments;
     private int nextSegment;
     private @Nullable SegmentReader current;
+    private long currentBaseOffset;
     private long endOffset;
     private int lastEpoch = Integer.MIN_VALUE;
     private long tailSize;
@@ -113,11 +114,12 @@ public final class PartitionReader implements AutoCloseable {
         long nextBase = nextSegment == segments.size() ? Long.MAX_VALUE : baseOffset(segments.get(nextSegment));
         SegmentReader opened = new SegmentReader(file, nextBase);
         current = opened;
+        currentBaseOffset = baseOffset(file);
         return opened;
     }
 
     private void checkOrder(LoggedBatch batch) throws InvalidLogException {
-        long lowest = Math.max(endOffset, baseOffset(batch.file()));
+        long lowest = Math.max(endOffset, currentBaseOffset);
         if (batch.baseOffset() < lowest) {
             throw new InvalidLogException(
                     "offsets decrease: baseOffset=" + batch.baseOffset() + ", expected at least=" + lowest,

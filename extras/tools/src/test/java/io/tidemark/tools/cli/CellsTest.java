@@ -2,7 +2,8 @@ package io.tidemark.tools.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.time.Instant;
+import io.tidemark.text.Cells;
+import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -30,6 +31,6 @@ final class CellsTest {
         "-5000, in 5s"
     })
     void shouldPrintAnAgeInTwoUnits(long ageMs, String text) {
-        assertEquals(text, Cells.age(Instant.EPOCH.minusMillis(ageMs), Instant.EPOCH));
+        assertEquals(text, Cells.age(Duration.ofMillis(ageMs)));
     }
 }

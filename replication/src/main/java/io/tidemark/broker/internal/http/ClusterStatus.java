@@ -7,9 +7,13 @@ import io.tidemark.client.BrokerDescription;
 import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionDescription;
+import io.tidemark.client.PartitionUsage;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.admin.ClusterHealth;
 import io.tidemark.client.internal.admin.ClusterReport;
+import io.tidemark.client.internal.admin.Lag;
+import io.tidemark.client.internal.admin.RecordTimes;
+import io.tidemark.client.internal.admin.UsageFigures;
 import io.tidemark.coordination.EnsembleMember;
 import io.tidemark.metadata.Release;
 import io.tidemark.metadata.image.BrokerRegistration;
@@ -30,7 +34,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -39,7 +42,7 @@ import java.util.stream.Stream;
 /** The content of {@code /api/cluster}: one broker's metadata, joined with a sample of offsets and groups. */
 final class ClusterStatus {
     private static final long SAMPLE_AGE_MAX_MS = 15_000;
-    private static final long PARTITION_BYTES = 150;
+    private static final long PARTITION_BYTES = 350;
 
     /** The broker that serves the request. */
     record Self(
@@ -50,30 +53,9 @@ final class ClusterStatus {
             TopicStatus topics,
             List<EnsembleMember> ensemble) {}
 
-    private enum Status {
-        OFFLINE,
-        BELOW_MIN_ISR,
-        UNDER_REPLICATED,
-        REASSIGNING,
-        ONLINE
-    }
-
-    private record Partition(String topic, PartitionId id, PartitionState state, int leader) {
-        Status status() {
-            if (leader == LeadershipHistory.NONE) {
-                return Status.OFFLINE;
-            } else if (!state.hasMinIsr()) {
-                return Status.BELOW_MIN_ISR;
-            } else if (state.unmarkedIsr().size() < state.assignment().size()) {
-                return Status.UNDER_REPLICATED;
-            }
-            return state.isReassigning() ? Status.REASSIGNING : Status.ONLINE;
-        }
-
-        List<Integer> replicas() {
-            return Stream.concat(state.assignment().stream(), state.adding().stream())
-                    .distinct()
-                    .toList();
+    private record Partition(TopicDescription topic, PartitionDescription state) {
+        PartitionId id() {
+            return new PartitionId(topic.topicId(), state.partition());
         }
     }
 
@@ -82,9 +64,10 @@ final class ClusterStatus {
     private final ClusterSample sample;
     private final List<LeadershipHistory.Change> changes;
     private final long nowMs;
-    private final List<TopicState> topics;
+    private final List<TopicDescription> topics;
+    private final ClusterReport report;
+    private final UsageFigures figures;
     private final List<Partition> partitions = new ArrayList<>();
-    private final SortedSet<Integer> brokers = new TreeSet<>();
     private final Map<PartitionId, Long> groupLags = new HashMap<>();
 
     ClusterStatus(
@@ -96,17 +79,12 @@ final class ClusterStatus {
         this.nowMs = nowMs;
         topics = image.topics().stream()
                 .sorted(Comparator.comparing(TopicState::isInternal).thenComparing(TopicState::name))
+                .map(this::describe)
                 .toList();
-        for (TopicState topic : topics) {
-            for (int number = 0; number < topic.partitions(); number++) {
-                PartitionId id = new PartitionId(topic.topicId(), number);
-                image.partition(id)
-                        .ifPresent(known -> partitions.add(new Partition(
-                                topic.name(), id, known.state(), LeadershipHistory.liveLeader(image, known.state()))));
-            }
-        }
-        brokers.addAll(image.brokers().keySet());
-        partitions.forEach(partition -> brokers.addAll(partition.replicas()));
+        topics.forEach(topic -> topic.partitions().forEach(state -> partitions.add(new Partition(topic, state))));
+        report = ClusterReport.of(describeCluster(), topics);
+        figures = new UsageFigures(
+                sample.usage().storage(), sample.progress(), sample.usage().latestRecords());
         for (ClusterSample.Group group : sample.groups()) {
             group.offsets().forEach(offset -> groupLags.merge(offset.partition(), offset.lag(), Math::max));
         }
@@ -117,46 +95,52 @@ final class ClusterStatus {
     }
 
     /** Only the counters of other brokers come from the sample, so that most problems show before it is read. */
-    private List<String> problems() {
+    private void writeProblems(JsonGenerator json) throws IOException {
         Map<Integer, Map<String, Long>> counters = new HashMap<>();
-        List<BrokerDescription> live = new ArrayList<>();
-        new TreeMap<>(image.brokers()).forEach((id, broker) -> {
-            live.add(new BrokerDescription(
-                    id,
-                    broker.incarnation(),
-                    broker.host(),
-                    broker.port(),
-                    broker.rack(),
-                    !broker.isRunning(),
-                    broker.lanes()));
+        for (int id : image.brokers().keySet()) {
             sample.counters().getOrDefault(id, Optional.of(Map.of())).ifPresent(values -> counters.put(id, values));
-        });
+        }
         // Only the sample has the problems that this broker reports as the controller.
         Map<String, Long> own = new TreeMap<>(counters.getOrDefault(self.brokerId, Map.of()));
         own.putAll(self.counters);
         counters.put(self.brokerId, own);
-        var cluster =
-                new ClusterDescription(image.clusterId(), image.controllerBroker(), image.controllerEpoch(), live);
-        Map<String, List<PartitionDescription>> byTopic = partitions.stream()
-                .collect(Collectors.groupingBy(
-                        Partition::topic, Collectors.mapping(this::describe, Collectors.toList())));
-        List<TopicDescription> described = topics.stream()
-                .map(topic -> new TopicDescription(
-                        topic.name(), topic.topicId(), byTopic.getOrDefault(topic.name(), List.of()), Map.of(), false))
-                .toList();
-        List<String> problems =
-                new ArrayList<>(ClusterHealth.of(ClusterReport.of(cluster, described), counters, self.ensemble)
-                        .texts());
+        ClusterHealth health = ClusterHealth.of(report, counters, self.ensemble);
+        List<String> problems = new ArrayList<>(health.texts());
         if (!self.state.isRunning()) {
             problems.add(0, "Broker " + self.brokerId + " is " + self.state.status() + ": " + self.state.reason());
         }
-        return problems;
+        Json.values(json, "problems", problems);
+        Json.values(json, "warnings", health.warnings());
     }
 
-    private PartitionDescription describe(Partition partition) {
-        PartitionState state = partition.state;
+    private ClusterDescription describeCluster() {
+        List<BrokerDescription> live = new ArrayList<>();
+        new TreeMap<>(image.brokers())
+                .forEach((id, broker) -> live.add(new BrokerDescription(
+                        id,
+                        broker.incarnation(),
+                        broker.host(),
+                        broker.port(),
+                        broker.rack(),
+                        !broker.isRunning(),
+                        broker.lanes())));
+        return new ClusterDescription(image.clusterId(), image.controllerBroker(), image.controllerEpoch(), live);
+    }
+
+    private TopicDescription describe(TopicState topic) {
+        List<PartitionDescription> described = new ArrayList<>();
+        for (int number = 0; number < topic.partitions(); number++) {
+            PartitionId id = new PartitionId(topic.topicId(), number);
+            image.partition(id).ifPresent(known -> described.add(describe(id, known.state())));
+        }
+        return new TopicDescription(
+                topic.name(), topic.topicId(), described, topic.config().toMap(), false);
+    }
+
+    private PartitionDescription describe(PartitionId id, PartitionState state) {
+        boolean isOffline = LeadershipHistory.liveLeader(image, state) == LeadershipHistory.NONE;
         return new PartitionDescription(
-                partition.id.partition(),
+                id.partition(),
                 state.leader().broker(),
                 state.leader().incarnation(),
                 state.leaderEpoch(),
@@ -168,7 +152,7 @@ final class ClusterStatus {
                 state.durability() == Durability.FSYNCED ? NewTopic.Durability.FSYNCED : NewTopic.Durability.REPLICATED,
                 state.adding(),
                 state.removing(),
-                partition.status() == Status.OFFLINE ? image.offlineReason(partition.id) : "");
+                isOffline ? image.offlineReason(id) : "");
     }
 
     private List<String> gaps() {
@@ -185,7 +169,7 @@ final class ClusterStatus {
             gaps.add("Offsets and groups are " + (nowMs - sample.timeMs()) / 1000 + " s old");
         }
         long unread = partitions.stream()
-                .filter(partition -> !sample.highWatermarks().containsKey(partition.id))
+                .filter(partition -> !sample.highWatermarks().containsKey(partition.id()))
                 .count();
         if (unread > 0) {
             gaps.add("Partitions whose leader has not reported offsets: " + unread);
@@ -207,8 +191,11 @@ final class ClusterStatus {
     private Stream<Json.Fields> parts() {
         return Stream.of(
                         Stream.<Json.Fields>of(this::writeSummary),
-                        Json.objects("brokers", brokers, this::writeBroker),
-                        Json.objects("topics", topics, (json, topic) -> self.topics.write(json, topic, image)),
+                        Json.objects("brokers", report.brokers(), this::writeBroker),
+                        Json.objects(
+                                "topics",
+                                topics,
+                                (json, topic) -> self.topics.write(json, figures.topic(topic), image)),
                         Json.objects("partitions", partitions, this::writePartition),
                         Json.objects("groups", sample.groups(), this::writeGroup),
                         Json.objects("leadershipChanges", changes, ClusterStatus::writeChange))
@@ -221,7 +208,7 @@ final class ClusterStatus {
         json.writeNumberField("timeMs", nowMs);
         Json.numberOrNull(json, "sampleTimeMs", sample.timeMs() == 0 ? ClusterSample.UNKNOWN : sample.timeMs());
         json.writeBooleanField("stale", isStale());
-        Json.values(json, "problems", problems());
+        writeProblems(json);
         Json.values(json, "incomplete", gaps());
         Json.numberOrNull(json, "controller", LeadershipHistory.liveController(image));
         json.writeNumberField("controllerEpoch", image.controllerEpoch());
@@ -249,9 +236,7 @@ final class ClusterStatus {
                 "status", broker == null ? "DOWN" : broker.status().name());
         json.writeStringField("address", broker == null ? null : broker.host() + ":" + broker.port());
         json.writeStringField("rack", broker == null ? null : broker.rack());
-        json.writeNumberField(
-                "leaders",
-                partitions.stream().filter(partition -> partition.leader == id).count());
+        json.writeNumberField("leaders", report.share(id).leads());
         json.writeStringField("release", broker == null ? null : Release.shown(broker.release()));
         Endpoint kafka = broker == null ? null : broker.kafka();
         json.writeStringField("kafkaAddress", kafka == null ? null : kafka.toString());
@@ -261,36 +246,34 @@ final class ClusterStatus {
         Json.numberOrNull(json, "usedBytes", disk.isKnown() ? disk.usedBytes() : ClusterSample.UNKNOWN);
         Json.numberOrNull(json, "freeBytes", disk.isKnown() ? disk.freeBytes() : ClusterSample.UNKNOWN);
         Json.numberOrNull(json, "capacityBytes", disk.isKnown() ? disk.capacityBytes() : ClusterSample.UNKNOWN);
+        json.writeObjectField(
+                "percentFull", disk.isKnown() ? UsageFigures.percentFull(disk.usedBytes(), disk.freeBytes()) : null);
     }
 
     private void writePartition(JsonGenerator json, Partition partition) throws IOException {
-        PartitionId id = partition.id;
-        json.writeStringField("topic", partition.topic);
+        PartitionId id = partition.id();
+        PartitionDescription state = partition.state;
+        PartitionUsage usage = figures.partition(partition.topic, state);
+        boolean isOffline = report.cluster().isOffline(state);
+        json.writeStringField("topic", partition.topic.name());
         json.writeNumberField("partition", id.partition());
-        json.writeStringField("status", partition.status().name());
-        if (partition.status() == Status.OFFLINE) {
-            json.writeStringField("offlineReason", image.offlineReason(id));
+        json.writeStringField(
+                "status", report.firstConcern(state).map(Enum::name).orElse("ONLINE"));
+        if (isOffline) {
+            json.writeStringField("offlineReason", state.offlineReason());
         }
-        Json.numberOrNull(json, "leader", partition.leader);
-        json.writeNumberField("leaderEpoch", partition.state.leaderEpoch());
-        Json.values(json, "replicas", partition.replicas());
-        Json.values(
-                json,
-                "isr",
-                partition.state.unmarkedIsr().stream()
-                        .map(Replica::broker)
-                        .sorted()
-                        .toList());
-        Json.numberOrNull(json, "highWatermark", sample.highWatermarks().getOrDefault(id, ClusterSample.UNKNOWN));
+        json.writeObjectField("leader", isOffline ? null : state.leader());
+        json.writeNumberField("leaderEpoch", state.leaderEpoch());
+        Json.values(json, "replicas", UsageFigures.replicas(state).toList());
+        Json.values(json, "isr", new TreeSet<>(state.isr()));
+        json.writeObjectField("highWatermark", usage.endOffset());
         Json.numberOrNull(json, "replicaLag", sample.replicaLags().getOrDefault(id, ClusterSample.UNKNOWN));
         Json.numberOrNull(json, "groupLag", groupLags.getOrDefault(id, ClusterSample.UNKNOWN));
-        Json.numberOrNull(json, "logStartOffset", sample.logStart(id));
+        json.writeObjectField("logStartOffset", usage.startOffset());
         Json.numberOrNull(json, "localSizeBytes", self.topics.sizeBytes(id));
-        StorageReport leader = sample.usage().storage().getOrDefault(partition.leader, StorageReport.NONE);
-        Json.numberOrNull(json, "sizeBytes", leader.sizes().getOrDefault(id, ClusterSample.UNKNOWN));
-        Map<PartitionId, Long> latest = sample.usage().latestRecords();
-        Json.numberOrNull(json, "latestRecordTimeMs", latest.getOrDefault(id, ClusterSample.UNKNOWN));
-        json.writeBooleanField("latestRecordKnown", latest.containsKey(id));
+        json.writeObjectField("sizeBytes", usage.sizeBytes());
+        Json.timeOrNull(json, "latestRecordTimeMs", usage.latestRecord());
+        json.writeBooleanField("latestRecordKnown", usage.isLatestRecordKnown());
     }
 
     private void writeGroup(JsonGenerator json, ClusterSample.Group group) throws IOException {
@@ -298,8 +281,12 @@ final class ClusterStatus {
         json.writeStringField("state", group.state());
         Json.numberOrNull(json, "coordinator", group.coordinator());
         json.writeNumberField("members", group.members());
-        Map<String, Long> lags = new TreeMap<>();
-        group.offsets().forEach(offset -> lags.merge(offset.topic(), offset.lag(), ClusterStatus::addLags));
+        Lag.Total total = new Lag.Total();
+        Map<String, Lag.Total> lags = new TreeMap<>();
+        for (ClusterSample.Offset offset : group.offsets()) {
+            total.add(offset.lag(), RecordTimes.NONE);
+            lags.computeIfAbsent(offset.topic(), topic -> new Lag.Total()).add(offset.lag(), RecordTimes.NONE);
+        }
         Json.values(
                 json,
                 "topics",
@@ -307,16 +294,16 @@ final class ClusterStatus {
                         .filter(offset -> offset.committed() != ClusterSample.UNKNOWN)
                         .map(ClusterSample.Offset::topic)
                         .collect(Collectors.toCollection(TreeSet::new)));
-        long total = lags.values().stream().reduce(ClusterStatus::addLags).orElse(ClusterSample.UNKNOWN);
-        Json.numberOrNull(json, "lag", total);
-        json.writeObjectFieldStart("topicLags");
-        for (Map.Entry<String, Long> lag : lags.entrySet()) {
-            Json.numberOrNull(json, lag.getKey(), lag.getValue());
-        }
-        json.writeEndObject();
+        json.writeObjectField("lag", total.lag());
+        Json.fields(json, "topicLags", lags, Lag.Total::lag);
         writeStuck(json, group.stuck());
-        Map<String, Long> oldest = total > 0 ? sample.usage().oldestUnread() : Map.of();
-        Json.numberOrNull(json, "oldestUnreadTimeMs", oldest.getOrDefault(group.id(), ClusterSample.UNKNOWN));
+        json.writeNumberField("lagAtLeast", total.atLeast());
+        Json.fields(json, "topicLagsAtLeast", lags, Lag.Total::atLeast);
+        boolean isBehind = total.lag() != null && total.atLeast() > 0;
+        Json.timeOrNull(
+                json,
+                "oldestUnreadTimeMs",
+                isBehind ? sample.usage().oldestUnread().get(group.id()) : null);
     }
 
     /** Names the partition that has waited longest. */
@@ -333,10 +320,6 @@ final class ClusterStatus {
         Json.numberOrNull(json, "committed", longest.committed());
         json.writeNumberField("waitedMs", longest.waitedMs());
         json.writeEndObject();
-    }
-
-    private static long addLags(long first, long second) {
-        return first < 0 || second < 0 ? ClusterSample.UNKNOWN : first + second;
     }
 
     private static void writeChange(JsonGenerator json, LeadershipHistory.Change change) throws IOException {

@@ -6,11 +6,14 @@ import io.tidemark.transport.http.HttpReply;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Builds JSON replies in ASCII without angle brackets, so that they are inert in HTML and in a terminal. */
 final class Json {
@@ -58,6 +61,10 @@ final class Json {
         }
     }
 
+    static void timeOrNull(JsonGenerator json, String name, @Nullable Instant time) throws IOException {
+        json.writeObjectField(name, time == null ? null : time.toEpochMilli());
+    }
+
     /** Writes an array of strings or numbers. */
     static void values(JsonGenerator json, String name, Iterable<?> values) throws IOException {
         json.writeArrayFieldStart(name);
@@ -67,11 +74,12 @@ final class Json {
         json.writeEndArray();
     }
 
-    /** Writes an object whose values are strings. */
-    static void strings(JsonGenerator json, String name, Map<String, String> values) throws IOException {
+    /** Writes an object with a string, a number or null for each entry. */
+    static <T> void fields(JsonGenerator json, String name, Map<String, T> entries, Function<T, @Nullable Object> value)
+            throws IOException {
         json.writeObjectFieldStart(name);
-        for (Map.Entry<String, String> value : values.entrySet()) {
-            json.writeStringField(value.getKey(), value.getValue());
+        for (Map.Entry<String, T> entry : entries.entrySet()) {
+            json.writeObjectField(entry.getKey(), value.apply(entry.getValue()));
         }
         json.writeEndObject();
     }

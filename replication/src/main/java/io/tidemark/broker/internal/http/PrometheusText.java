@@ -8,15 +8,39 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Formats metrics in version 0.0.4 of the Prometheus text format, one series at a time. */
+/** Formats metrics in version 0.0.4 of the Prometheus text format, a few KiB at a time. */
 final class PrometheusText implements Iterator<String> {
     static final String CONTENT_TYPE = "text/plain; version=0.0.4";
+
+    private static final int PIECE_LENGTH = 4096;
+
+    /** A label of the current family. Adjacent series share most values, so it keeps the text of its last one. */
+    private static final class Label {
+        private final String key;
+        private final String start;
+        private String value = "";
+        private String escaped = "";
+
+        Label(String key) {
+            this.key = key;
+            this.start = key.replace('.', '_') + "=\"";
+        }
+
+        void append(StringBuilder out, Map<String, String> values) {
+            String next = values.getOrDefault(key, "");
+            if (!next.equals(value)) {
+                value = next;
+                escaped = escape(next).replace("\"", "\\\"");
+            }
+            out.append(start).append(escaped).append('"');
+        }
+    }
 
     private final StringBuilder out = new StringBuilder();
     private final Iterator<Metric> metrics;
     private String family = "";
     private String name = "";
-    private List<String> labelNames = List.of();
+    private List<Label> labels = List.of();
 
     private PrometheusText(Iterator<Metric> metrics) {
         this.metrics = metrics;
@@ -33,60 +57,56 @@ final class PrometheusText implements Iterator<String> {
 
     @Override
     public String next() {
-        Metric metric = metrics.next();
         out.setLength(0);
+        do {
+            append(metrics.next());
+        } while (metrics.hasNext() && out.length() < PIECE_LENGTH);
+        return out.toString();
+    }
+
+    private void append(Metric metric) {
         if (!metric.name().equals(family)) {
             family = metric.name();
             name = "tidemark_" + family.replace('.', '_') + (metric.type() == Metric.Type.COUNTER ? "_total" : "");
-            labelNames = metric.labels().keySet().stream().sorted().toList();
+            labels = metric.labels().keySet().stream().sorted().map(Label::new).toList();
             comment("HELP", name, escape(metric.help()));
             comment("TYPE", name, metric.type().name().toLowerCase(Locale.ROOT));
         }
-        series(name, metric);
-        return out.toString();
+        series(metric);
     }
 
     private void comment(String kind, String name, String text) {
         out.append(String.join(" ", "#", kind, name, text)).append('\n');
     }
 
-    private void series(String name, Metric metric) {
-        String labels = labels(metric.labels());
+    private void series(Metric metric) {
         Histogram histogram = metric.histogram();
         if (histogram == null) {
-            sample(name, labels, metric.value());
+            sample("", metric, "").append(metric.value()).append('\n');
             return;
         }
-        String prefix = labels.isEmpty() ? "" : labels + ",";
         for (Histogram.Bucket bucket : histogram.buckets()) {
             String bound =
                     BigDecimal.valueOf(bucket.upperBound()).stripTrailingZeros().toPlainString();
-            sample(name + "_bucket", prefix + label("le", bound), bucket.count());
+            sample("_bucket", metric, bound).append(bucket.count()).append('\n');
         }
-        sample(name + "_bucket", prefix + label("le", "+Inf"), histogram.count());
-        sample(name + "_sum", labels, histogram.sum());
-        sample(name + "_count", labels, histogram.count());
+        sample("_bucket", metric, "+Inf").append(histogram.count()).append('\n');
+        sample("_sum", metric, "").append(histogram.sum()).append('\n');
+        sample("_count", metric, "").append(histogram.count()).append('\n');
     }
 
-    private void sample(String name, String labels, Number value) {
-        out.append(name);
-        if (!labels.isEmpty()) {
-            out.append('{').append(labels).append('}');
+    /** Appends a line up to its value. {@code bound} is empty except for a bucket. */
+    private StringBuilder sample(String suffix, Metric metric, String bound) {
+        out.append(name).append(suffix);
+        char separator = '{';
+        for (Label label : labels) {
+            label.append(out.append(separator), metric.labels());
+            separator = ',';
         }
-        out.append(' ').append(value).append('\n');
-    }
-
-    private String labels(Map<String, String> labels) {
-        StringBuilder text = new StringBuilder();
-        for (String label : labelNames) {
-            text.append(text.isEmpty() ? "" : ",")
-                    .append(label(label.replace('.', '_'), labels.getOrDefault(label, "")));
+        if (!bound.isEmpty()) {
+            out.append(separator).append("le=\"").append(bound).append('"');
         }
-        return text.toString();
-    }
-
-    private static String label(String name, String value) {
-        return name + "=\"" + escape(value).replace("\"", "\\\"") + '"';
+        return out.append(labels.isEmpty() && bound.isEmpty() ? " " : "} ");
     }
 
     private static String escape(String text) {

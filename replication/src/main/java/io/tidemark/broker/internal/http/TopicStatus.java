@@ -2,6 +2,8 @@ package io.tidemark.broker.internal.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.broker.internal.ClusterSample;
+import io.tidemark.client.TopicUsage;
+import io.tidemark.client.internal.admin.UsageFigures;
 import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metadata.image.TopicState;
 import io.tidemark.metadata.image.VersionedState;
@@ -12,7 +14,6 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.stream.IntStream;
 
 /**
  * The topics in {@code /api/cluster}, with what only the serving broker knows about them.
@@ -33,37 +34,33 @@ record TopicStatus(TopicSettings settings, Map<PartitionId, Long> sizes, Map<UUI
     }
 
     void writeDefaults(JsonGenerator json) throws IOException {
-        Json.strings(json, "topicDefaults", settings.defaults());
+        Json.fields(json, "topicDefaults", settings.defaults(), text -> text);
     }
 
-    void write(JsonGenerator json, TopicState topic, ClusterImage image) throws IOException {
+    void write(JsonGenerator json, TopicUsage usage, ClusterImage image) throws IOException {
+        TopicState topic = image.topic(usage.topic().topicId()).orElseThrow();
         json.writeStringField("name", topic.name());
         json.writeStringField("id", topic.topicId().toString());
         json.writeBooleanField("internal", topic.isInternal());
         json.writeNumberField("partitions", topic.partitions());
-        json.writeNumberField("replicationFactor", replicationFactor(topic, image));
+        json.writeNumberField("replicationFactor", usage.topic().replicationFactor());
         // The controller raises the groups topic's partitions above its own settings.
         Optional<PartitionState> raised = image.partition(new PartitionId(topic.topicId(), 0))
                 .filter(known -> topic.isInternal())
                 .map(VersionedState::state);
         json.writeNumberField("minIsr", raised.map(PartitionState::minIsr).orElse(topic.minIsr()));
         json.writeStringField("durability", topic.durabilityInEffect().name());
-        Json.strings(json, "settings", settings.of(topic));
+        Json.fields(json, "settings", settings.of(topic), text -> text);
         Json.values(json, "unusedSettings", settings.unusedBy(topic));
+        json.writeStringField("retention", UsageFigures.retentionText(usage));
+        json.writeObjectField("retentionMs", usage.retentionMs());
+        json.writeObjectField("retentionBytes", usage.retentionBytes());
+        Json.timeOrNull(json, "latestRecordTimeMs", usage.latestRecord());
+        json.writeBooleanField("latestRecordKnown", usage.isLatestRecordKnown());
         Traffic.Counts counts = traffic.getOrDefault(topic.topicId(), Traffic.Counts.NONE);
         json.writeNumberField("localRecordsIn", counts.recordsIn());
         json.writeNumberField("localBytesIn", counts.bytesIn());
         json.writeNumberField("localRecordsOut", counts.recordsOut());
         json.writeNumberField("localBytesOut", counts.bytesOut());
-    }
-
-    /** The stored factor does not follow reassignments or growth. */
-    private static int replicationFactor(TopicState topic, ClusterImage image) {
-        return IntStream.range(0, topic.partitions())
-                .mapToObj(number -> image.partition(new PartitionId(topic.topicId(), number)))
-                .flatMap(Optional::stream)
-                .mapToInt(known -> known.state().assignment().size())
-                .max()
-                .orElse(topic.replicationFactor());
     }
 }

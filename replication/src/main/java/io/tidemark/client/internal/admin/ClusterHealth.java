@@ -231,6 +231,14 @@ public record ClusterHealth(String coordination, List<Problem> problems, List<En
         return problems.stream().map(Problem::text).toList();
     }
 
+    /** Returns those of the {@link #texts} that leave the cluster healthy. */
+    public List<String> warnings() {
+        return problems.stream()
+                .filter(problem -> problem.severity() == Severity.WARNING)
+                .map(Problem::text)
+                .toList();
+    }
+
     /** Returns one line for each reason why some of the partitions are offline. */
     public static List<String> offlineLines(List<ClusterReport.Place> places) {
         Map<String, List<String>> names = new LinkedHashMap<>();

@@ -6,10 +6,12 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionDescription;
 import io.tidemark.client.TopicDescription;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -30,7 +32,7 @@ public record ClusterReport(
         Map<Integer, Share> shares,
         Map<Concern, List<Place>> troubled,
         List<String> notFsynced) {
-    /** Why a partition needs attention. */
+    /** Why a partition needs attention, most urgent first. */
     public enum Concern {
         /** The partition has no live leader. */
         OFFLINE("offline"),
@@ -128,6 +130,13 @@ public record ClusterReport(
     /** Returns zero counts for a broker that is not live. */
     public Share share(int broker) {
         return shares.getOrDefault(broker, new Share(0, 0, 0));
+    }
+
+    /** Returns the most urgent reason why a partition needs attention. */
+    public Optional<Concern> firstConcern(PartitionDescription partition) {
+        return Arrays.stream(Concern.values())
+                .filter(concern -> isConcerned(cluster, partition, concern))
+                .findFirst();
     }
 
     private static boolean isConcerned(ClusterDescription cluster, PartitionDescription partition, Concern concern) {

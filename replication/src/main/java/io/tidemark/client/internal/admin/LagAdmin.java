@@ -11,7 +11,6 @@ import io.tidemark.partition.PartitionId;
 import io.tidemark.wire.GroupOffset;
 import io.tidemark.wire.GroupReply;
 import io.tidemark.wire.GroupsTopic;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -35,13 +34,6 @@ final class LagAdmin {
                 }
             });
         }
-    }
-
-    /** Adds up the partitions of one group. */
-    private static final class Total {
-        private long lag;
-        private long oldestMs = Long.MAX_VALUE;
-        private boolean hasAllEnds = true;
     }
 
     private final ClusterReader reader;
@@ -79,7 +71,7 @@ final class LagAdmin {
         final ClusterReader.Progress<PartitionId> progress = reader.progress(names);
         final RecordTimes<PartitionId> times = new RecordTimes<>();
         groups.forEach(group -> group.forEachOffset((id, committed) -> {
-            final long position = Math.max(committed, progress.logStart(id));
+            final long position = Lag.position(committed, progress.logStart(id));
             final long end = progress.highWatermarks().getOrDefault(id, 0L);
             if (position < end) {
                 times.want(id, end, position);
@@ -157,27 +149,15 @@ final class LagAdmin {
 
     private static ConsumerGroupLags.Group lagOf(
             Group group, ClusterReader.Progress<PartitionId> progress, RecordTimes<PartitionId> times) {
-        final Total total = new Total();
+        final Lag.Total total = new Lag.Total();
         group.forEachOffset((id, committed) -> {
-            final long position = Math.max(committed, progress.logStart(id));
+            final long start = progress.logStart(id);
             final Long end = progress.highWatermarks().get(id);
-            if (end == null) {
-                total.hasAllEnds = false;
-                return;
-            }
-            final long recordEnd = times.recordEnd(id) == RecordTimes.NONE ? end : times.recordEnd(id);
-            if (position < recordEnd) {
-                total.lag += recordEnd - position;
-                // An unknown timestamp is negative, and so makes the minimum unknown too.
-                total.oldestMs = Math.min(total.oldestMs, times.timestampFrom(id, position));
-            }
+            final long recordEnd = times.recordEnd(id);
+            total.add(
+                    end == null ? -1 : Lag.of(committed, start, recordEnd == RecordTimes.NONE ? end : recordEnd),
+                    times.timestampFrom(id, Lag.position(committed, start)));
         });
-        final boolean hasOldest = total.hasAllEnds && total.lag > 0 && total.oldestMs >= 0;
-        return new ConsumerGroupLags.Group(
-                group.id,
-                group.state,
-                group.members,
-                total.hasAllEnds ? total.lag : null,
-                hasOldest ? Instant.ofEpochMilli(total.oldestMs) : null);
+        return new ConsumerGroupLags.Group(group.id, group.state, group.members, total.lag(), total.oldestUnread());
     }
 }

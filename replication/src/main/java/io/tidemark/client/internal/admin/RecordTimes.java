@@ -43,6 +43,15 @@ public final class RecordTimes<K> {
         partitions.computeIfAbsent(partition, key -> new Partition(highWatermark));
     }
 
+    /** Asks for the last record of each partition that is not empty. */
+    public void wantLast(ClusterReader.Progress<K> progress) {
+        progress.highWatermarks().forEach((key, end) -> {
+            if (end > progress.logStart(key)) {
+                wantLast(key, end);
+            }
+        });
+    }
+
     /** Asks for the last record, and for the timestamp of the first one at or after an offset. */
     public void want(K partition, long highWatermark, long offset) {
         partitions
@@ -91,10 +100,19 @@ public final class RecordTimes<K> {
         return recordEnd(key) == NONE || fromOffset < recordEnd(key);
     }
 
-    /** Returns the largest timestamp in the batch of that record. */
-    public long lastTimestamp(K key) {
-        final Partition partition = partitions.get(key);
-        return partition == null ? NONE : partition.lastTimestamp;
+    /**
+     * Returns the largest timestamp in the batch of each partition's last record, or {@link #NONE} if it has no record.
+     * A partition is missing if that is unknown.
+     */
+    public Map<K, Long> lastTimestamps(ClusterReader.Progress<K> progress) {
+        final Map<K, Long> timestamps = new HashMap<>();
+        progress.highWatermarks().forEach((key, end) -> {
+            final Partition partition = partitions.get(key);
+            if (end == progress.logStart(key) || recordEnd(key) != NONE) {
+                timestamps.put(key, partition == null ? NONE : partition.lastTimestamp);
+            }
+        });
+        return timestamps;
     }
 
     public long timestampFrom(K key, long offset) {

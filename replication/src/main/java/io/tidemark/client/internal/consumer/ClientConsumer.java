@@ -17,7 +17,10 @@ import io.tidemark.client.internal.agent.OffsetsCall;
 import io.tidemark.client.internal.support.Deadlines;
 import io.tidemark.log.TopicPartition;
 import io.tidemark.log.thread.Headroom;
+import io.tidemark.wire.ConsumerProtocol;
 import io.tidemark.wire.ErrorCode;
+import io.tidemark.wire.GroupCodec;
+import io.tidemark.wire.RebalanceMark;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -141,6 +144,10 @@ final class ClientConsumer implements Consumer {
         if (names.size() > SUBSCRIBED_TOPICS_MAX) {
             throw new IllegalArgumentException(
                     "too many topics: count=" + names.size() + ", max=" + SUBSCRIBED_TOPICS_MAX);
+        }
+        final int bytes = ConsumerProtocol.encodeSubscription(names, 0, RebalanceMark.INCREMENTAL).length;
+        if (bytes > GroupCodec.MEMBER_BYTES_MAX) {
+            throw new IllegalArgumentException(GroupCodec.tooLarge(bytes));
         }
         if (names.isEmpty()) {
             unsubscribe();

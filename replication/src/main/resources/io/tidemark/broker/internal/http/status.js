@@ -6,7 +6,10 @@ const RATE_WINDOW_MS = 10000;
 const RATE_WINDOW_MAX_MS = 60000;
 const STUCK_NOTICES_MAX = 5;
 const PROBLEMS_MAX = 20;
-const UNKNOWN = '–';
+const TOPICS_SHOWN_MAX = 3;
+// As on the command line. A figure is null if it is unknown, and undefined if there is none.
+const UNKNOWN = '?';
+const NONE = '–';
 
 // Most urgent first.
 const TONES = {
@@ -15,7 +18,7 @@ const TONES = {
 };
 const STATUSES = Object.keys(TONES);
 const LOCAL_COUNTERS = ['localRecordsIn', 'localBytesIn', 'localRecordsOut', 'localBytesOut'];
-const RETENTION_KEYS = ['retention.ms', 'retention.bytes'];
+const RETENTION_FIELDS = new Map([['retention.ms', 'retentionMs'], ['retention.bytes', 'retentionBytes']]);
 const COMPACTION_KEYS =
     ['delete.retention.ms', 'min.cleanable.dirty.ratio', 'min.compaction.lag.ms', 'max.compaction.lag.ms'];
 
@@ -25,7 +28,7 @@ let failure = '';
 let openTopic = null;
 
 const byId = id => document.getElementById(id);
-const count = value => value === null ? UNKNOWN : value.toLocaleString();
+const count = value => value === null ? UNKNOWN : value?.toLocaleString() ?? NONE;
 const time = ms => new Date(ms).toLocaleString([], {dateStyle: 'short', timeStyle: 'medium', hourCycle: 'h23'});
 const rate = value => value === null ? UNKNOWN : value.toLocaleString([], {maximumFractionDigits: value < 10 ? 1 : 0});
 const partitionName = row => `${row.topic}-${row.partition}`;
@@ -44,8 +47,6 @@ const duration = ms => inUnits(ms, {d: 86400000, h: 3600000, min: 60000, s: 1000
 
 /** Adds the values that are known. Returns null if there is none. */
 const sum = (rows, value) => rows.reduce((total, row) => value(row) === null ? total : total + value(row), null);
-
-const latest = rows => rows.reduce((max, row) => row.latestRecordTimeMs > max ? row.latestRecordTimeMs : max, null);
 
 /** The only way that data enters the page. Invisible characters are shown as escapes. */
 function element(tag, text = '', className = '') {
@@ -133,6 +134,7 @@ function addFigures(reply) {
     const {ends, counters} = before.topics.get(topic.id);
     for (const row of topic.rows) {
       row.internal = topic.internal;
+      if (row.highWatermark !== null) row.groupLag ??= undefined;
       row.rate = perSecond(row.highWatermark, ends.get(row.partition), reply.sampleTimeMs - before.sampleTimeMs);
     }
     const policy = topic.settings['cleanup.policy'] ?? reply.topicDefaults['cleanup.policy'];
@@ -144,7 +146,6 @@ function addFigures(reply) {
       rate: sum(topic.rows, row => row.rate),
       sizeBytes: sum(topic.rows, row => row.sizeBytes),
       localSizeBytes: sum(topic.rows, row => row.localSizeBytes),
-      latestRecordTimeMs: topic.rows.every(row => row.latestRecordKnown) ? latest(topic.rows) : null,
       localRates: Object.fromEntries(LOCAL_COUNTERS.map(name =>
         [name, perSecond(topic[name], counters[name], reply.timeMs - before.timeMs)])),
     });
@@ -164,34 +165,16 @@ const offsetsText = topic => totalText(topic, 'highWatermark', count(topic.offse
 const rateText = topic => totalText(topic, 'rate', rate(topic.rate));
 const sizeText = topic => totalText(topic, 'sizeBytes', bytes(topic.sizeBytes));
 
-/** A producer's clock can be ahead of the broker's. */
-const ageMs = timeMs => timeMs === null ? null : Math.max(0, cluster.timeMs - timeMs);
-
-/** Where the topic has no setting, this shows the default of the serving broker. */
-function retentionText(topic) {
-  const [ms, size] = RETENTION_KEYS.map(name => Number(topic.settings[name] ?? cluster.topicDefaults[name]));
-  const isLimit = value => topic.hasRetention && value >= 0 && value < 2 ** 63;
-  return [topic.isCompacted && 'compact', isLimit(ms) && duration(ms), isLimit(size) && bytes(size)]
-      .filter(Boolean).join(', ') || 'no limit';
-}
-
 // A column has a title, a value to sort by, and a function from a row and the column's maximum to a cell.
+// It may also say for which rows the value is only a lower bound.
 
-function textColumn(title, value) {
-  return {title, value, cell(row) {
-    const cell = element('td', value(row) ?? UNKNOWN, 'name');
-    cell.title = cell.textContent;
-    return cell;
-  }};
-}
+const textColumn = (title, value) =>
+  ({title, value, cell: row => wrap('td', [element('span', value(row) ?? NONE)], 'name')});
 
-function linkColumn(title, value, topic) {
-  return {title, value, cell(row) {
-    const cell = wrap('td', [topicLink(topic(row), value(row))], 'name');
-    cell.title = cell.textContent;
-    return cell;
-  }};
-}
+const linkColumn = (title, value, topic) =>
+  ({title, value, cell: row => wrap('td', [topicLink(topic(row), value(row))], 'name')});
+
+const brokerColumn = (title, field) => textColumn(title, row => row.status === 'DOWN' ? UNKNOWN : row[field] || null);
 
 function numberColumn(title, value, text = row => count(value(row))) {
   return {title, value, numeric: true, cell: row => element('td', text(row), 'number')};
@@ -199,19 +182,25 @@ function numberColumn(title, value, text = row => count(value(row))) {
 
 const sizeColumn = (title, value) => numberColumn(title, value, row => bytes(value(row)));
 
-function ageColumn(title, timeMs) {
-  return numberColumn(title, row => ageMs(timeMs(row)),
-      row => timeMs(row) === null ? UNKNOWN : `${duration(ageMs(timeMs(row)))} ago`);
+/** A null time means that there is none if the row is known. A producer's clock can be ahead of the broker's. */
+function ageColumn(title, timeMs, isKnown) {
+  const ageMs = row => timeMs(row) !== null ? cluster.timeMs - timeMs(row) : isKnown(row) ? undefined : null;
+  return numberColumn(title, ageMs, row => {
+    const ms = ageMs(row);
+    if (typeof ms !== 'number') return count(ms);
+    return ms <= -1000 ? `in ${duration(-ms)}` : `${duration(Math.max(0, ms))} ago`;
+  });
 }
 
-const diskUse = broker => broker.usedBytes === null ? null : broker.usedBytes / (broker.usedBytes + broker.freeBytes);
-
-function lagColumn(title, value) {
-  return {title, value, numeric: true, cell(row, max) {
+function lagColumn(title, exact, atLeast = () => null) {
+  const isBound = row => exact(row) === null;
+  const value = row => isBound(row) ? atLeast(row) || null : exact(row);
+  return {title, value, isBound, numeric: true, cell(row, max) {
     const lag = value(row);
     const fill = element('span');
     fill.style.width = `${lag ? Math.max(4, 100 * lag / Math.max(max, 100)) : 0}%`;
-    return wrap('td', [element('span', count(lag)), wrap('span', [fill], 'bar')], 'number');
+    const text = (lag && isBound(row) ? '≥ ' : '') + count(lag);
+    return wrap('td', [element('span', text), wrap('span', [fill], 'bar')], 'number');
   }};
 }
 
@@ -277,9 +266,12 @@ class Table {
     return isUrgencyFirst ? this.compareValues(first, second) || byKind : byKind || this.compareValues(first, second);
   }
 
+  /** A lag that is not fully known may be the largest. */
   compareValues(first, second) {
-    const [a, b] = [first, second].map(row => this.sortedBy.value(row) ?? -1);
-    return this.direction * (typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(a, b));
+    const {value, isBound = () => false} = this.sortedBy;
+    const [a, b] = [first, second].map(row => value(row) ?? -Number.MAX_SAFE_INTEGER);
+    return this.direction * (isBound(first) - isBound(second)
+        || (typeof a === 'number' && typeof b === 'number' ? a - b : collator.compare(a, b)));
   }
 
   show(rows, pageSize) {
@@ -289,7 +281,7 @@ class Table {
     const sorted = this.sortedBy ? [...rows].sort((a, b) => this.compare(a, b)) : rows;
     const visible = sorted.slice(start, start + pageSize);
     const maxima = this.columns.map(column =>
-      column.numeric ? rows.reduce((max, row) => Math.max(max, column.value(row)), 0) : 0);
+      column.numeric ? rows.reduce((max, row) => Math.max(max, column.value(row) ?? 0), 0) : 0);
     const focused = this.section.contains(document.activeElement) ? document.activeElement : null;
     setChildren(this.part('tbody'),
         visible.map(row => wrap('tr', this.columns.map((column, index) => column.cell(row, maxima[index])))));
@@ -314,19 +306,26 @@ function changeSubject({topic, partitions}) {
   return partitions.length === 1 ? `${topic}-${partitions[0]}` : `${topic} (${partitions.length} partitions)`;
 }
 
-const groupLagColumn = lagColumn('Lag', row => row.lag);
+function topicsText(group) {
+  const names = topicsOf(group);
+  const more = names.length - TOPICS_SHOWN_MAX;
+  return names.slice(0, TOPICS_SHOWN_MAX).join(', ') + (more > 0 ? ` and ${more} more` : '') || null;
+}
+
+const groupLagColumn = lagColumn('Lag', row => row.lag, row => row.lagAtLeast);
 const tables = {
   brokers: new Table('brokers', [
     textColumn('Id', row => row.id),
     statusColumn,
-    textColumn('Address', row => row.address),
-    textColumn('Rack', row => row.rack || null),
+    brokerColumn('Address', 'address'),
+    brokerColumn('Rack', 'rack'),
     numberColumn('Leads', row => row.leaders),
-    textColumn('Release', row => row.release),
-    textColumn('Kafka address', row => row.kafkaAddress),
+    brokerColumn('Release', 'release'),
+    brokerColumn('Kafka address', 'kafkaAddress'),
     sizeColumn('Logs', row => row.logBytes),
     sizeColumn('Disk free', row => row.freeBytes),
-    numberColumn('Disk used', diskUse, row => diskUse(row) === null ? UNKNOWN : `${Math.ceil(100 * diskUse(row))} %`),
+    numberColumn('Disk used', row => row.percentFull,
+        row => row.percentFull === null ? UNKNOWN : `${row.percentFull} %`),
   ], statusColumn),
   ensemble: new Table('ensemble', [
     textColumn('Member', row => row.id),
@@ -346,8 +345,8 @@ const tables = {
     numberColumn('Offsets', row => row.offsets, offsetsText),
     numberColumn('Offsets/s', row => row.rate, rateText),
     numberColumn('Size', row => row.sizeBytes, sizeText),
-    textColumn('Retention', retentionText),
-    ageColumn('Latest record', row => row.latestRecordTimeMs),
+    textColumn('Retention', row => row.retention ?? UNKNOWN),
+    ageColumn('Latest record', row => row.latestRecordTimeMs, row => row.latestRecordKnown),
   ], statusColumn),
   partitions: new Table('partitions', [
     linkColumn('Partition', partitionName, row => row.topic),
@@ -361,11 +360,11 @@ const tables = {
   groups: new Table('groups', [
     textColumn('Group', row => row.id),
     textColumn('State', row => row.stuck ? `${row.state}, stuck` : row.state),
-    textColumn('Topics', row => topicsOf(row).join(', ') || null),
+    textColumn('Topics', topicsText),
     textColumn('Coordinator', row => row.coordinator),
     numberColumn('Members', row => row.members),
     groupLagColumn,
-    ageColumn('Oldest unread', row => row.oldestUnreadTimeMs),
+    ageColumn('Oldest unread', row => row.oldestUnreadTimeMs, row => row.lag === 0),
   ], groupLagColumn),
 };
 
@@ -373,24 +372,34 @@ const tables = {
 function settingText({name, value}) {
   const isLimit = /\.(ms|bytes)$/.test(name);
   if (isLimit && (value === '-1' || Number(value) >= 2 ** 63)) return `${value} (no limit)`;
-  if (!isLimit || Number(value) < 1000) return value;
-  return `${value} (${(name.endsWith('.ms') ? duration : bytes)(Number(value))})`;
+  if (!isLimit || value === UNKNOWN) return value;
+  const scope = name === 'retention.bytes' ? ' per partition' : '';
+  if (Number(value) < 1000) return value + scope;
+  return `${value} (${(name.endsWith('.ms') ? duration : bytes)(Number(value))}${scope})`;
+}
+
+/** A topic keeps records for the longest default among its brokers. Its other defaults are the serving broker's. */
+function defaultOf(topic, name, value) {
+  return RETENTION_FIELDS.has(name)
+    ? {name, value: String(topic[RETENTION_FIELDS.get(name)] ?? UNKNOWN), source: 'its brokers'}
+    : {name, value, source: `broker ${cluster.brokerId}`};
 }
 
 /** Lists the topic's own settings, and then the defaults that apply to it. */
 function settingsOf(topic) {
   const isUsed = name => !topic.unusedSettings.includes(name)
-      && (topic.hasRetention || !RETENTION_KEYS.includes(name))
+      && (topic.hasRetention || !RETENTION_FIELDS.has(name))
       && (topic.isCompacted || !COMPACTION_KEYS.includes(name));
   return [
     ...Object.entries(topic.settings).map(([name, value]) =>
       ({name, value, source: isUsed(name) ? 'topic' : 'topic, no effect'})),
     ...Object.entries(cluster.topicDefaults).filter(([name]) => !(name in topic.settings) && isUsed(name))
-        .map(([name, value]) => ({name, value, source: `broker ${cluster.brokerId}`})),
+        .map(([name, value]) => defaultOf(topic, name, value)),
   ];
 }
 
-const topicLagColumn = lagColumn('Lag in this topic', row => row.topicLags[openTopic]);
+const topicLagColumn =
+    lagColumn('Lag in this topic', row => row.topicLags[openTopic], row => row.topicLagsAtLeast[openTopic]);
 const topicTables = {
   partitions: new Table('topic-partitions', [
     textColumn('Partition', row => row.partition),
@@ -435,20 +444,31 @@ function verdict() {
   if (!byId('auto').checked) return ['paused', ''];
   if (!cluster) return ['loading', ''];
   if (cluster.stale) return ['stale', 'bad'];
-  if (cluster.problems.length || stuckGroups().length) return ['needs attention', 'bad'];
-  return cluster.incomplete.length ? ['partial data', 'warn'] : ['healthy', 'good'];
+  if (cluster.problems.length > cluster.warnings.length || stuckGroups().length) return ['needs attention', 'bad'];
+  if (cluster.incomplete.length) return ['partial data', 'warn'];
+  return cluster.warnings.length ? ['healthy, with warnings', 'warn'] : ['healthy', 'good'];
+}
+
+/** Says why the page may not show the present, or returns ''. */
+function stalenessText() {
+  const age = cluster ? ` This data is stale: it is from ${time(cluster.timeMs)}.` : '';
+  if (failure) return `Cannot refresh (${failure}).${age}`;
+  if (cluster && !byId('auto').checked) return `Auto refresh is off.${age}`;
+  return cluster?.stale ? `This data may be stale: broker ${cluster.brokerId} does not follow the cluster.` : '';
 }
 
 function renderNotices() {
   const [text, tone] = verdict();
   Object.assign(byId('verdict'), {textContent: text, className: `badge ${tone}`});
   document.title = element('span', `${openTopic === null ? '' : `${openTopic} · `}Tidemark: ${text}`).textContent;
-  document.body.classList.toggle('stale', text === 'stale');
-  const age = cluster ? ` This data is stale: it is from ${time(cluster.timeMs)}.` : '';
-  const problems = cluster?.problems ?? [];
+  const staleness = stalenessText();
+  document.body.classList.toggle('stale', staleness !== '');
+  byId('staleness').className = tone || 'warn';
+  setText(byId('staleness'), staleness);
+  const isWarning = problem => cluster.warnings.includes(problem);
+  const problems = [...cluster?.problems ?? []].sort((a, b) => isWarning(a) - isWarning(b));
   setChildren(byId('notices'), [
-    ...(failure ? [element('li', `Cannot refresh (${failure}).${age}`, 'bad')] : []),
-    ...problems.slice(0, PROBLEMS_MAX).map(problem => element('li', problem, 'bad')),
+    ...problems.slice(0, PROBLEMS_MAX).map(problem => element('li', problem, isWarning(problem) ? 'warn' : 'bad')),
     ...(problems.length > PROBLEMS_MAX ? [element('li', `More problems: ${problems.length - PROBLEMS_MAX}`, 'bad')] : []),
     ...stuckNotices().map(notice => element('li', notice, 'bad')),
     ...(cluster?.incomplete ?? []).map(gap => element('li', `Partial data. ${gap}`, 'warn')),
@@ -487,7 +507,8 @@ function renderOverview(matches, isShown, pageSize) {
   const isSearch = byId('filter').value.trim() !== '';
   tables.partitions.show(partitions.filter(row =>
     (isSearch || !row.internal || row.status !== 'ONLINE') && isShown(row) && matches(partitionName(row))), pageSize);
-  tables.groups.show(groups.filter(row => matches(row.id) || topicsOf(row).some(matches)), pageSize);
+  tables.groups.show(groups.filter(row =>
+    isShown(row) && (matches(row.id) || topicsOf(row).some(matches))), pageSize);
 }
 
 function renderTopic(topic, matches, isShown, pageSize) {
@@ -507,14 +528,14 @@ function renderTopic(topic, matches, isShown, pageSize) {
   const led = topic.rows.filter(row => row.leader === cluster.brokerId).length;
   setText(byId('local-title'), `On broker ${cluster.brokerId} only, which leads ${ofPartitions(led)}`);
   showCards('topic-local', [
-    ['Size', bytes(topic.localSizeBytes), `replicas of ${ofPartitions(countWith(topic, 'localSizeBytes'))}`],
+    ['Size', bytes(topic.localSizeBytes ?? 0), `replicas of ${ofPartitions(countWith(topic, 'localSizeBytes'))}`],
     ['From producers', `${bytes(localBytesIn)}/s`, `${rate(localRecordsIn)} records/s`],
     ['To consumers', `${bytes(localBytesOut)}/s`, `${rate(localRecordsOut)} records/s`],
   ]);
   topicTables.partitions.show(topic.rows.filter(row => isShown(row) && matches(String(row.partition))), pageSize);
   topicTables.settings.show(settingsOf(topic).filter(row => matches(row.name)), 100);
   topicTables.groups.show(cluster.groups.filter(row =>
-    Object.hasOwn(row.topicLags, topic.name) && matches(row.id)), pageSize);
+    Object.hasOwn(row.topicLags, topic.name) && isShown(row) && matches(row.id)), pageSize);
 }
 
 function render() {
@@ -541,7 +562,7 @@ function render() {
   const filter = byId('filter').value.trim().toLowerCase();
   const matches = name => name.toLowerCase().includes(filter);
   const onlyProblems = byId('problems').checked;
-  const isShown = row => !onlyProblems || row.status !== 'ONLINE';
+  const isShown = row => !onlyProblems || ('stuck' in row ? row.stuck !== null : row.status !== 'ONLINE');
   const pageSize = Number(byId('rows').value);
   if (isOverview) renderOverview(matches, isShown, pageSize);
   else if (topic) renderTopic(topic, matches, isShown, pageSize);

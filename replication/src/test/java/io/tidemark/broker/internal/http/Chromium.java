@@ -24,7 +24,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /** One tab of headless Chromium, driven through the DevTools pipe. It can reach only 127.0.0.1. */
-final class Chromium {
+public final class Chromium {
     private static final long WAIT_SECONDS = DEADLINE.toSeconds();
     private static final String EXITED = "exited";
 
@@ -35,7 +35,7 @@ final class Chromium {
     private String session = "";
     private int lastId;
 
-    Chromium(Path directory) throws IOException {
+    public Chromium(Path directory) throws IOException {
         log = directory.resolve("chromium.log");
         // The pipe is descriptors 3 and 4, which only a shell can set up.
         List<String> command = new ArrayList<>(List.of(
@@ -79,7 +79,7 @@ final class Chromium {
         messages.add(EXITED);
     }
 
-    void open(String url) throws Exception {
+    public void open(String url) throws Exception {
         String target = field(call("Target.createTarget", "\"url\":\"about:blank\""), "targetId");
         String attached = call("Target.attachToTarget", "\"flatten\":true,\"targetId\":" + quote(target));
         session = ",\"sessionId\":" + quote(field(attached, "sessionId"));
@@ -89,16 +89,16 @@ final class Chromium {
     }
 
     /** Returns uncaught exceptions and violations of the content security policy. */
-    List<String> errors() {
+    public List<String> errors() {
         return errors;
     }
 
-    /** Returns the value as text, or the browser's whole reply if there is none. */
-    String evaluate(String script) throws Exception {
-        return field(call("Runtime.evaluate", "\"expression\":" + quote(script)), "value");
+    /** Returns the value as text, after waiting for a promise, or the browser's whole reply if there is none. */
+    public String evaluate(String script) throws Exception {
+        return field(call("Runtime.evaluate", "\"awaitPromise\":true,\"expression\":" + quote(script)), "value");
     }
 
-    void await(String expected, String script) {
+    public void await(String expected, String script) {
         Supplier<String> value = () -> assertDoesNotThrow(() -> evaluate(script));
         Await.until(
                 () -> script + " is " + value.get() + ", not " + expected + errors,
@@ -118,7 +118,7 @@ final class Chromium {
         }
     }
 
-    void resize(int width, int height) throws Exception {
+    public void resize(int width, int height) throws Exception {
         call(
                 "Emulation.setDeviceMetricsOverride",
                 "\"width\":" + width + ",\"height\":" + height + ",\"deviceScaleFactor\":1,\"mobile\":false");
@@ -128,6 +128,14 @@ final class Chromium {
         call(
                 "Emulation.setEmulatedMedia",
                 "\"features\":[{\"name\":\"prefers-color-scheme\",\"value\":" + quote(scheme) + "}]");
+    }
+
+    public static String select(String selector) {
+        return "document.querySelector('" + selector + "')";
+    }
+
+    public static String text(String selector) {
+        return select(selector) + "?.textContent";
     }
 
     private String call(String method, String parameters) throws Exception {
@@ -164,7 +172,7 @@ final class Chromium {
     }
 
     /** Closing the pipe shuts the browser down. Nothing may write to the profile afterwards. */
-    void close() throws Exception {
+    public void close() throws Exception {
         List<ProcessHandle> children = process.descendants().toList();
         try {
             process.getOutputStream().close();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.metrics.Histogram;
 import io.tidemark.metrics.Metric;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -42,5 +43,19 @@ class PrometheusTextTest {
                 tidemark_wait_seconds_sum{lane="0"} 2.5
                 tidemark_wait_seconds_count{lane="0"} 3
                 """, text);
+    }
+
+    @Test
+    void shouldLabelEverySeriesOfATextWithManyPieces() {
+        List<Metric> metrics = new ArrayList<>();
+        StringBuilder expected = new StringBuilder("# HELP tidemark_lag Lag\n# TYPE tidemark_lag gauge\n");
+        for (int i = 0; i < 1000; i++) {
+            int quotes = i / 7 % 3;
+            var labels = Map.of("group.id", "\"".repeat(quotes), "partition", Integer.toString(i));
+            metrics.add(new Metric("lag", "Lag", Metric.Type.GAUGE, labels, i, null));
+            expected.append("tidemark_lag{group_id=\"" + "\\\"".repeat(quotes) + "\",partition=\"" + i + "\"} " + i)
+                    .append('\n');
+        }
+        assertEquals(expected.toString(), String.join("", PrometheusText.of(metrics)));
     }
 }

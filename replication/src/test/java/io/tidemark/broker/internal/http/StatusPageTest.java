@@ -1,5 +1,7 @@
 package io.tidemark.broker.internal.http;
 
+import static io.tidemark.broker.internal.http.Chromium.select;
+import static io.tidemark.broker.internal.http.Chromium.text;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -24,6 +26,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -129,13 +132,13 @@ class StatusPageTest {
     /** Broker 1 reports the sizes of two partitions, and every record is an hour old. */
     private static ClusterSample.Usage usage(Set<PartitionId> online, String group, long nowMs) {
         var sizes = Map.of(Images.id(0), 2L << 30, Images.id(1), 1L << 29);
-        var storage =
-                new StorageReport(3L << 30, new StorageReport.Disk(3L << 30, 1L << 30, 5L << 30), 0, 0, "", sizes);
+        var storage = new StorageReport(
+                3L << 30, new StorageReport.Disk(3L << 30, 1L << 30, 5L << 30), Long.MAX_VALUE, 1L << 30, "", sizes);
         long storedMs = nowMs - HOUR_MS;
         return new ClusterSample.Usage(
                 Map.of(1, storage),
                 online.stream().collect(Collectors.toMap(id -> id, id -> storedMs)),
-                Map.of(group, storedMs));
+                Map.of(group, Instant.ofEpochMilli(storedMs)));
     }
 
     @BeforeEach
@@ -178,9 +181,9 @@ class StatusPageTest {
         assertTrue(notices.contains("cannot read a broker's state: broker=2, address=host:2"), notices);
         assertTrue(notices.contains("no leader for orders-1999: [waiting]"), notices);
         assertTrue(notices.contains("starting is stuck in orders-778 before its first commit, for at least 1 min"));
-        assertEquals("starting|Stable, stuck|orders|1|1|9|–", browser.evaluate(row("groups", 0)));
+        assertEquals("starting|Stable, stuck|orders|1|1|9|?", browser.evaluate(row("groups", 0)));
         assertEquals("25", browser.evaluate(select("#partitions tbody") + ".rows.length"));
-        assertEquals("orders-1999|offline[waiting]|–|123|–|–|–", browser.evaluate(row("partitions", 0)));
+        assertEquals("orders-1999|offline[waiting]|–|123|?|?|?", browser.evaluate(row("partitions", 0)));
         assertEquals("orders-1500|below min ISR|2|123|500|400|–", browser.evaluate(row("partitions", 1)));
         assertEquals("orders-1000|under-replicated|1|123|500|100|–", browser.evaluate(row("partitions", 2)));
         assertEquals("3", browser.evaluate(text("#partitions tr:nth-child(3) .out-of-sync")));
@@ -190,7 +193,7 @@ class StatusPageTest {
     }
 
     private void checkNamesAreText() throws Exception {
-        assertEquals("2|running|host:2|" + Images.MARKUP + "|1|0.9.0|–|–|–|–", browser.evaluate(row("brokers", 2)));
+        assertEquals("2|running|host:2|" + Images.MARKUP + "|1|0.9.0|–|?|?|?", browser.evaluate(row("brokers", 2)));
         assertTrue(browser.evaluate(row("brokers", 1)).endsWith("|3 GiB|1 GiB|75 %"));
         assertEquals(
                 Images.MARKUP + "\\u000a\\u202e|Stable|orders|1|2|300|1 h ago", browser.evaluate(row("groups", 1)));
@@ -204,7 +207,8 @@ class StatusPageTest {
         assertEquals("1–3 of 3", browser.evaluate(text("#partitions .range")));
         click("#problems");
         click("#partitions th:last-child button");
-        assertEquals("orders-777", browser.evaluate(text("#partitions td")));
+        assertEquals("orders-1999", browser.evaluate(text("#partitions td")), "an unknown lag may be the largest");
+        assertEquals("orders-777", browser.evaluate(text("#partitions tr:nth-child(2) td")));
     }
 
     private void checkColorSchemes() throws Exception {
@@ -233,8 +237,9 @@ class StatusPageTest {
         browser.evaluate(select("#topics a") + ".focus()");
         show(status(withMoreTopics(COMPACTED), 700, 0, 2001), "700");
         assertEquals(
-                "orders|offline|2,000|3|≥ 1,399,200|≥ 99,950|≥ 2.5 GiB|1 GiB|–", browser.evaluate(row("topics", 0)));
-        assertEquals("constructor|online|1|3|700|–|–|compact|1 h ago", browser.evaluate(row("topics", 1)));
+                "orders|offline|2,000|3|≥ 1,399,200|≥ 99,950|≥ 2.5 GiB|1.0 GiB per partition|?",
+                browser.evaluate(row("topics", 0)));
+        assertEquals("constructor|online|1|3|700|?|?|compact|1 h ago", browser.evaluate(row("topics", 1)));
         for (int direction = 0; direction < 2; direction++) {
             click("#topics th button");
             assertTrue(browser.evaluate(row("topics", 2)).startsWith("__groups|onlineinternal|"));
@@ -256,11 +261,12 @@ class StatusPageTest {
                 "Size1.5 GiBreplicas of 2 of 2,000 partitionsFrom producers50 KiB/s50 records/s"
                         + "To consumers0 B/s0 records/s",
                 browser.evaluate(text("#topic-local")));
-        assertEquals("1999|offline[waiting]|–|123|–|–|–|–|–|–", browser.evaluate(row("topic-partitions", 0)));
-        assertEquals("0|online|1|123|100|700|50|2 GiB|–|–", browser.evaluate(row("topic-partitions", 3)));
+        assertEquals("1999|offline[waiting]|–|123|?|?|?|?|?|?", browser.evaluate(row("topic-partitions", 0)));
+        assertEquals("0|online|1|123|100|700|50|2 GiB|?|–", browser.evaluate(row("topic-partitions", 3)));
         assertEquals(Images.MARKUP + "\\u000a\\u202e|Stable|2|300", browser.evaluate(row("topic-groups", 1)));
         assertEquals("starting|Stable, stuck|1|9", browser.evaluate(row("topic-groups", 0)));
-        assertTrue(browser.evaluate(text("#settings")).contains("retention.bytes1073741824 (1 GiB)broker 1"));
+        assertTrue(browser.evaluate(text("#settings"))
+                .contains("retention.bytes1073741824 (1 GiB per partition)its brokers"));
         browser.resize(320, 600);
         assertEquals("true", browser.evaluate("document.documentElement.scrollWidth <= 320"));
     }
@@ -289,11 +295,11 @@ class StatusPageTest {
         show(status(withMoreTopics(COMPACTED), 800, 0, 3001), "800");
         assertEquals("100 100 KiB/s", rates());
         show(status(withMoreTopics(COMPACTED), 10, 0, 4001), "10");
-        assertEquals("– –/s", rates(), "counters that went back");
+        assertEquals("? ?/s", rates(), "counters that went back");
         show(status(withMoreTopics(COMPACTED), 900, 5000, 5001), "900");
-        assertEquals("– –/s", rates(), "a restarted broker");
+        assertEquals("? ?/s", rates(), "a restarted broker");
         show(status(withMoreTopics(new UUID(3, 3)), 950, 5000, 6001), "950");
-        assertEquals("– –/s", rates(), "another topic of the same name");
+        assertEquals("? ?/s", rates(), "another topic of the same name");
         show(status(600), "600");
         assertEquals(
                 "false true",
@@ -347,14 +353,6 @@ class StatusPageTest {
 
     private void click(String selector) throws Exception {
         browser.evaluate(select(selector) + ".click()");
-    }
-
-    private static String select(String selector) {
-        return "document.querySelector('" + selector + "')";
-    }
-
-    private static String text(String selector) {
-        return select(selector) + "?.textContent";
     }
 
     private static String row(String table, int index) {

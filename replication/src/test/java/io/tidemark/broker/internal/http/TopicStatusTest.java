@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.tidemark.broker.BrokerConfig;
+import io.tidemark.client.TopicDescription;
+import io.tidemark.client.TopicUsage;
 import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metadata.image.TopicState;
 import io.tidemark.metadata.image.VersionedState;
@@ -38,7 +40,9 @@ class TopicStatusTest {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
             json.writeStartObject();
-            new TopicStatus(settings, Map.of(), Map.of()).write(json, topic, image);
+            var described = new TopicDescription(topic.name(), topic.topicId(), List.of(), Map.of(), false);
+            new TopicStatus(settings, Map.of(), Map.of())
+                    .write(json, new TopicUsage(described, List.of(), null, null), image);
             json.writeEndObject();
         }
         assertTrue(text.toString().contains("\"minIsr\":2,\"durability\":\"FSYNCED\""), text::toString);

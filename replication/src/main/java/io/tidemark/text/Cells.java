@@ -1,7 +1,6 @@
-package io.tidemark.tools.cli;
+package io.tidemark.text;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -33,11 +32,11 @@ public final class Cells {
                         : rest.toString().substring(2).toLowerCase(Locale.ROOT));
     }
 
-    /** Formats the time since an instant in its two largest units. A producer's clock can be ahead of ours. */
-    public static String age(Instant then, Instant now) {
-        long seconds = Math.abs(Duration.between(then, now).toMillis() / 1000);
+    /** Formats an age in its two largest units. It is negative if a producer's clock is ahead of ours. */
+    public static String age(Duration age) {
+        long seconds = Math.abs(age.toMillis() / 1000);
         long unit = seconds >= 86_400 ? 3600 : seconds >= 3600 ? 60 : 1;
         String time = time(Duration.ofSeconds(seconds - seconds % unit));
-        return seconds > 0 && then.isAfter(now) ? "in " + time : time + " ago";
+        return seconds > 0 && age.isNegative() ? "in " + time : time + " ago";
     }
 }
