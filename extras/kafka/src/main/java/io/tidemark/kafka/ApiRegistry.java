@@ -104,6 +104,12 @@ final class ApiRegistry {
 
     private static final short GROUP_LEVEL = 1;
 
+    /**
+     * Version 12 has the same fields, so it is served. But in a transaction it may stand for AddPartitionsToTxn, which
+     * franz-go 1.19.1 omits whenever a broker advertises 12.
+     */
+    private static final short PRODUCE_ADVERTISED_MAX = 11;
+
     private final BrokerView broker;
     private final Map<Short, Served<?>> byKey = new TreeMap<>();
 
@@ -132,7 +138,7 @@ final class ApiRegistry {
         add(Api.DESCRIBE_CLUSTER, 0, 1, DescribeClusterRequestData::new, new DescribeClusterHandler(broker));
 
         // Records. librdkafka stops compressing unless Produce is advertised from version 0.
-        add(Api.PRODUCE, 0, 9, ProduceRequestData::new, produce);
+        add(Api.PRODUCE, 0, ProduceHandler.VERSION_MAX, ProduceRequestData::new, produce);
         add(Api.FETCH, 4, 17, FetchRequestData::new, new FetchHandler(broker));
         add(Api.LIST_OFFSETS, 1, 11, ListOffsetsRequestData::new, new ListOffsetsHandler(broker));
         add(
@@ -209,7 +215,7 @@ final class ApiRegistry {
         add(Api.DESCRIBE_CONFIGS, 1, 4, DescribeConfigsRequestData::new, new DescribeConfigsHandler(broker, configs));
         add(Api.ALTER_CONFIGS, 0, 2, AlterConfigsRequestData::new, alter::replace);
         add(Api.INCREMENTAL_ALTER_CONFIGS, 0, 1, IncrementalAlterConfigsRequestData::new, alter::edit);
-        add(Api.DESCRIBE_LOG_DIRS, 1, 3, DescribeLogDirsRequestData::new, new DescribeLogDirsHandler(broker));
+        add(Api.DESCRIBE_LOG_DIRS, 1, 5, DescribeLogDirsRequestData::new, new DescribeLogDirsHandler(broker));
         add(
                 Api.ALTER_REPLICA_LOG_DIRS,
                 1,
@@ -256,7 +262,7 @@ final class ApiRegistry {
                     .add(new ApiVersion()
                             .setApiKey(served.api().key())
                             .setMinVersion(served.min())
-                            .setMaxVersion(served.max()));
+                            .setMaxVersion(served.api() == Api.PRODUCE ? PRODUCE_ADVERTISED_MAX : served.max()));
         }
         return reply;
     }

@@ -57,7 +57,8 @@ class ColdFetchTest {
                     .forEach(partition -> assertError(Errors.NONE, partition.errorCode()));
         }
         Path log = root.resolve("broker-1").resolve(topic + "-0");
-        KafkaFixture.await("a sealed segment", () -> Files.exists(log.resolve("00000000000000000000.index")));
+        // Sealing reads the segment after it has written the indexes, and writes the summary last.
+        KafkaFixture.await("a sealed segment", () -> Files.exists(log.resolve("00000000000000000000.summary")));
         return log.resolve("00000000000000000000.log");
     }
 

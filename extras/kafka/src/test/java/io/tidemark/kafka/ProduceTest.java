@@ -20,6 +20,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.ConsumedRecord;
 import io.tidemark.client.NewTopic;
+import io.tidemark.kafka.message.Api;
 import io.tidemark.log.TimestampType;
 import io.tidemark.partition.ProducerTable;
 import java.nio.ByteBuffer;
@@ -36,6 +37,8 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
@@ -374,5 +377,22 @@ class ProduceTest {
             assertEquals(time, send(leader, request).logAppendTimeMs());
             assertEquals(time, listOffset(leader, topic, 0, 6).timestamp());
         }
+    }
+
+    @Test
+    void everyVersionWithTopicNamesIsServedWithoutNegotiation() {
+        create(1);
+        for (int version = 3; version <= 12; version++) {
+            var reply = socket.call(produce(topic, batch("v" + version)), version, ProduceResponseData.class);
+            assertEquals(version - 3, partitions(reply).get(0).baseOffset());
+        }
+    }
+
+    // Where version 12 is advertised, franz-go 1.19.1 no longer adds its partitions to a transaction.
+    @Test
+    void theVersionOfTheSecondTransactionProtocolIsNotAdvertised() {
+        var apis = socket.call(new ApiVersionsRequestData(), 4, ApiVersionsResponseData.class)
+                .apiKeys();
+        assertEquals(11, apis.find(Api.PRODUCE.key()).maxVersion());
     }
 }

@@ -9,16 +9,28 @@ import static io.tidemark.kafka.RecordRequests.produce;
 import static io.tidemark.kafka.RecordRequests.send;
 import static io.tidemark.kafka.RecordRequests.values;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.NewTopic;
+import io.tidemark.testing.TestDeadline;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.errors.GroupMaxSizeReachedException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData.JoinGroupRequestProtocol;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData.SyncGroupRequestAssignment;
+import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -27,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Produce requests that are larger than a frame, and fetch sessions. */
+/** Requests that are larger than a frame or a field, and fetch sessions. */
 final class WideRequestsTest {
     private static final String TOPIC = "t";
     private static final int PARTITIONS = 20;
@@ -49,7 +61,7 @@ final class WideRequestsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {7, 9})
+    @ValueSource(ints = {7, 9, 12})
     @Tag("slow")
     void aLargeRequestStoresEveryBatchThatFits(int version) {
         MemoryRecords[] batches = new MemoryRecords[PARTITIONS];
@@ -78,6 +90,35 @@ final class WideRequestsTest {
                 Errors.INVALID_FETCH_SESSION_EPOCH, next(full.sessionId(), 2).errorCode());
         assertError(
                 Errors.FETCH_SESSION_ID_NOT_FOUND, next(full.sessionId() + 1, 3).errorCode());
+    }
+
+    @Test
+    void aJoinOrSyncAboveTheLimitGetsAnError() {
+        byte[] large = new byte[(1 << 20) + 1];
+        var join = new JoinGroupRequestData().setGroupId("g").setProtocolType("consumer");
+        join.protocols().add(new JoinGroupRequestProtocol().setName("range").setMetadata(large));
+        assertError(
+                Errors.GROUP_MAX_SIZE_REACHED,
+                socket.call(join, 9, JoinGroupResponseData.class).errorCode());
+
+        var sync = new SyncGroupRequestData().setGroupId("g").setMemberId("m");
+        sync.assignments().add(new SyncGroupRequestAssignment().setMemberId("m").setAssignment(large));
+        assertError(
+                Errors.GROUP_MAX_SIZE_REACHED,
+                socket.call(sync, 5, SyncGroupResponseData.class).errorCode());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "consumer"})
+    @Tag("long")
+    void kafkasConsumerFailsWithASubscriptionAboveTheLimit(String protocol) {
+        var properties =
+                cluster.properties("group.id", "g", "group.protocol", protocol, "allow.auto.create.topics", false);
+        try (var consumer = new KafkaConsumer<>(properties, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(
+                    IntStream.range(0, 4200).mapToObj("%0249d"::formatted).toList());
+            assertThrows(GroupMaxSizeReachedException.class, () -> consumer.poll(TestDeadline.DEADLINE));
+        }
     }
 
     private FetchResponseData next(int session, int epoch) {

@@ -3,6 +3,7 @@ package io.tidemark.kafka.admin;
 import io.tidemark.kafka.broker.BrokerView;
 import io.tidemark.kafka.call.ApiHandler;
 import io.tidemark.kafka.call.KafkaCall;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.metadata.image.TopicState;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.ResourceType;
@@ -43,6 +44,10 @@ public final class DescribeLogDirsHandler implements ApiHandler<DescribeLogDirsR
         Map<PartitionId, Long> sizes = broker.replicaSizes();
         DescribeLogDirsResult directory = new DescribeLogDirsResult()
                 .setLogDir(broker.config().dataDirectory().toAbsolutePath().toString());
+        StorageReport.Disk disk = broker.disk();
+        if (disk.capacityBytes() > 0) {
+            directory.setTotalBytes(disk.capacityBytes()).setUsableBytes(disk.freeBytes());
+        }
         for (TopicState topic : broker.image().topics()) {
             DescribeLogDirsTopic hosted = new DescribeLogDirsTopic().setName(topic.name());
             Set<Integer> named = wanted.getOrDefault(topic.name(), Set.of());

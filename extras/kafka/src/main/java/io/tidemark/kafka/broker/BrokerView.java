@@ -5,6 +5,7 @@ import io.tidemark.broker.internal.ProtocolListener;
 import io.tidemark.metadata.image.BrokerRegistration;
 import io.tidemark.metadata.image.ClusterImage;
 import io.tidemark.metadata.image.Endpoint;
+import io.tidemark.metadata.image.StorageReport;
 import io.tidemark.partition.PartitionId;
 import io.tidemark.security.internal.AccessControl;
 import io.tidemark.transport.ConnectionProblem;
@@ -41,6 +42,10 @@ public final class BrokerView {
 
     public Map<PartitionId, Long> replicaSizes() {
         return context.replicaSizes().get();
+    }
+
+    public StorageReport.Disk disk() {
+        return context.disk().get();
     }
 
     public AccessControl access() {

@@ -57,7 +57,7 @@ public final class GroupRouter {
     private boolean encode(GroupRequest request) {
         try {
             GroupCodec.encode(broker.writer(), 0, request);
-        } catch (IllegalArgumentException tooManyElements) {
+        } catch (IllegalArgumentException tooLong) {
             return false;
         }
         return FrameDescriptor.frameLength(broker.writer().length(), 0) <= FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT;

@@ -168,7 +168,9 @@ public final class LargeProduce {
                 .setRequestApiVersion(in.getShort())
                 .setCorrelationId(in.getInt());
         short version = header.requestApiVersion();
-        if (header.requestApiKey() != Api.PRODUCE.key() || version < FIRST_VERSION || version > FIRST_FLEXIBLE) {
+        if (header.requestApiKey() != Api.PRODUCE.key()
+                || version < FIRST_VERSION
+                || version > ProduceHandler.VERSION_MAX) {
             throw new WireFormatException("request size out of range: apiKey=" + header.requestApiKey() + ", version="
                     + version + "; only a Produce request may exceed " + FrameDescriptor.FRAME_LENGTH_MAX_DEFAULT
                     + " bytes");

@@ -53,6 +53,9 @@ import org.jspecify.annotations.Nullable;
  * from the coordinator.
  */
 public final class ProduceHandler implements ApiHandler<ProduceRequestData> {
+    /** Version 13 has topic ids instead of names. */
+    public static final int VERSION_MAX = 12;
+
     private static final int MAGIC_INDEX = 16;
     private static final int MAGIC = 2;
     private static final byte[] NO_BYTES = {};
