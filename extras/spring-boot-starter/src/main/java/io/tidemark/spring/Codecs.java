@@ -11,8 +11,10 @@ import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -36,9 +38,11 @@ final class Codecs {
     private record Argument(Type owner, Class<?> generic, int index) {}
 
     /** Makes codecs with the application's mapper. */
-    private interface Json {
+    private interface Factory {
         ValueCodec<?> codec(Argument argument, boolean rejectsTrailingText);
     }
+
+    private record Json(Factory factory, TypeIds ids) {}
 
     private final Map<String, Optional<ValueCodec<?>>> topicCodecs = new ConcurrentHashMap<>();
     private final Map<Class<?>, ValueCodec<?>> classCodecs = new ConcurrentHashMap<>();
@@ -81,10 +85,20 @@ final class Codecs {
     private ValueCodec<?> ofClass(Class<?> type) {
         ValueCodec<?> codec = classCodecs.get(type);
         if (codec == null) {
-            codec = ofValues(ResolvableType.forClass(type));
+            ResolvableType raw = ResolvableType.forClass(type);
+            codec = TypeIds.isErased(type) && inheritedBean(raw) == null ? withTypeIds(raw) : ofValues(raw);
             classCodecs.put(type, codec);
         }
         return codec;
+    }
+
+    private ValueCodec<Object> withTypeIds(ResolvableType type) {
+        ResolvableType any = ResolvableType.forClass(Object.class);
+        ValueCodec<Object> plain = json("the topic", type, valuesOf(type), /* rejectsTrailingText= */ false);
+        ValueCodec<Object> ofCopy = json("the topic", any, valuesOf(any), /* rejectsTrailingText= */ false);
+        TypeIds ids = Objects.requireNonNull(json).ids;
+        return ValueCodec.of(
+                value -> ids.areLostIn(value) ? ofCopy.encode(ids.copy(value)) : plain.encode(value), plain::decode);
     }
 
     /** Returns the codec for a type parameter of {@link StateMachine}. */
@@ -201,7 +215,7 @@ final class Codecs {
             throw new InvalidPropertiesException(user + " has no codec: type=" + type
                     + "; add Jackson, as with spring-boot-starter-json, or define a ValueCodec bean for the type");
         }
-        return (ValueCodec<T>) found.codec(argument, rejectsTrailingText);
+        return (ValueCodec<T>) found.factory.codec(argument, rejectsTrailingText);
     }
 
     private @Nullable Json findJson() {
@@ -232,7 +246,7 @@ final class Codecs {
 
         static Json of(BeanFactory beans) {
             var mapper = orElse(bean(beans), com.fasterxml.jackson.databind.ObjectMapper::new);
-            return (argument, rejectsTrailingText) -> {
+            Factory factory = (argument, rejectsTrailingText) -> {
                 var resolved = mapper.getTypeFactory()
                         .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
                 var reader = mapper.readerFor(resolved);
@@ -241,6 +255,14 @@ final class Codecs {
                 }
                 return ValueCodec.<Object>of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
             };
+            var config = mapper.getSerializationConfig();
+            Predicate<Class<?>> needsId = type -> {
+                var described = config.introspectClassAnnotations(type).getClassInfo();
+                return config.getDefaultTyper(described.getType()) == null
+                        && config.getAnnotationIntrospector().findTypeResolver(config, described, described.getType())
+                                != null;
+            };
+            return new Json(factory, new TypeIds(needsId, com.fasterxml.jackson.databind.node.POJONode::new));
         }
     }
 
@@ -255,7 +277,7 @@ final class Codecs {
 
         static Json of(BeanFactory beans) {
             var mapper = orElse(bean(beans), tools.jackson.databind.ObjectMapper::new);
-            return (argument, rejectsTrailingText) -> {
+            Factory factory = (argument, rejectsTrailingText) -> {
                 var resolved = mapper.getTypeFactory()
                         .findTypeParameters(mapper.constructType(argument.owner), argument.generic)[argument.index];
                 var reader = mapper.readerFor(resolved);
@@ -264,6 +286,14 @@ final class Codecs {
                 }
                 return ValueCodec.<Object>of(mapper.writerFor(resolved)::writeValueAsBytes, reader::readValue);
             };
+            var config = mapper.serializationConfig();
+            Predicate<Class<?>> needsId = type -> {
+                var described =
+                        config.classIntrospectorInstance().introspectClassAnnotations(config.constructType(type));
+                return config.getDefaultTyper(described.getType()) == null
+                        && config.getAnnotationIntrospector().findPolymorphicTypeInfo(config, described) != null;
+            };
+            return new Json(factory, new TypeIds(needsId, tools.jackson.databind.node.POJONode::new));
         }
     }
 }

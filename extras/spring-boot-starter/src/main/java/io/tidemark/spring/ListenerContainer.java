@@ -16,16 +16,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
-import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.TypeMismatchException;
 import org.springframework.beans.factory.BeanExpressionException;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
-import org.springframework.core.MethodIntrospector;
-import org.springframework.core.annotation.AnnotatedElementUtils;
-import org.springframework.core.annotation.AnnotationUtils;
 
 /**
  * Creates the topics of beans, and runs the {@link TidemarkListener} methods. It starts after all beans exist, and
@@ -36,6 +31,7 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
     private static final int PHASE = Integer.MAX_VALUE - 100;
 
     private final ConfigurableListableBeanFactory beans;
+    private final ListenerBeans found;
     private final TopicBeans topics;
     private final Traces traces;
     private final Predicate<Throwable> temporaryErrors;
@@ -58,6 +54,7 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
             TemporaryErrors temporaryErrors,
             ObjectProvider<Consumer<Listener.Builder<?>>> customizers) {
         this.beans = beans;
+        this.found = beans.getBean(ListenerBeans.class);
         this.topics = topics;
         this.traces = traces;
         this.temporaryErrors = temporaryErrors == TemporaryErrors.NONE
@@ -78,23 +75,29 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
 
     private void startAll() {
         // Checks all methods first, so that none runs in an application that fails to start.
-        Map<String, Supplier<Listener>> starts = new LinkedHashMap<>();
         ListenerTypes types = new ListenerTypes();
-        for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
-            methodsOf(name).forEach((method, annotation) -> prepare(name, method, annotation, starts, types));
-        }
-        types.check();
+        Map<String, Supplier<Listener>> starts = prepare(found.createAll(), types);
         if (beans.getBeanNamesForType(NewTopic.class).length > 0) {
             beans.getBeanProvider(Client.class).ifUnique(client -> topics.create(client, name -> true));
         }
-        if (!starts.isEmpty()) {
-            ReadOnlyErrors.watchTransactions(beans);
-        }
-        isRunning = true;
         registry.lock();
         try {
             listeners.clear();
-            starts.forEach((id, start) -> listeners.put(id, start.get()));
+            isRunning = true;
+            launch(starts);
+        } finally {
+            registry.unlock();
+        }
+        found.watch(late -> launch(prepare(late, types)));
+    }
+
+    /** Does not take the lifecycle's lock, because a handler may create a bean while a stop waits for that handler. */
+    private void launch(Map<String, Supplier<Listener>> starts) {
+        registry.lock();
+        try {
+            if (isRunning) {
+                starts.forEach((id, start) -> listeners.put(id, start.get()));
+            }
         } finally {
             registry.unlock();
         }
@@ -125,24 +128,20 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
         return listener;
     }
 
-    private Map<Method, TidemarkListener> methodsOf(String name) {
-        try {
-            Class<?> type =
-                    ScopedProxyUtils.isScopedTarget(name) ? null : AutoProxyUtils.determineTargetClass(beans, name);
-            if (type == null || !AnnotationUtils.isCandidateClass(type, TidemarkListener.class)) {
-
-                return Map.of();
-            }
-            return MethodIntrospector.selectMethods(type, (MethodIntrospector.MetadataLookup<TidemarkListener>)
-                    method -> AnnotatedElementUtils.findMergedAnnotation(method, TidemarkListener.class));
-        } catch (RuntimeException | LinkageError unresolvable) {
-            // A lazy bean can name classes that are absent. Spring skips its event listeners likewise.
-            return Map.of();
+    private Map<String, Supplier<Listener>> prepare(Map<String, Object> byName, ListenerTypes types) {
+        Map<String, Supplier<Listener>> starts = new LinkedHashMap<>();
+        byName.forEach((name, bean) -> ListenerBeans.methodsOf(bean)
+                .forEach((method, annotation) -> prepare(name, bean, method, annotation, starts, types)));
+        types.check();
+        if (!starts.isEmpty()) {
+            ReadOnlyErrors.watchTransactions(beans);
         }
+        return starts;
     }
 
     private void prepare(
             String name,
+            Object bean,
             Method method,
             TidemarkListener annotation,
             Map<String, Supplier<Listener>> starts,
@@ -152,11 +151,12 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
             if (client == null) {
                 throw new IllegalArgumentException("it needs a broker, or tidemark.client.bootstrap-servers");
             }
-            ListenerMethod handler = new ListenerMethod(beans, beans.getBean(name), method, annotation, traces);
+            ListenerMethod handler = new ListenerMethod(beans, bean, method, annotation, traces);
             Listener.Builder<Object> builder =
                     handler.builder(client, new Codecs(beans, beans.getBeanClassLoader()), this::applyDefaults);
             String id = handler.id(name);
-            if (starts.put(id, () -> types.guard(handler, start(method, handler, builder))) != null) {
+            if (starts.put(id, () -> types.guard(handler, start(method, handler, builder))) != null
+                    || (isRunning && ids().contains(id))) {
                 throw new IllegalArgumentException("another method has the same id: id=" + id);
             }
             types.add(handler);
@@ -189,13 +189,14 @@ final class ListenerContainer implements SmartLifecycle, ListenerRegistry {
     public void stop() {
         lifecycle.lock();
         try {
+            // First, so that no listener starts after the list is read.
+            isRunning = false;
             Runner runner = new Runner("tidemark-stop-listener");
             List<Thread> closing = listeners().values().stream()
                     .map(listener -> runner.newThread(listener::close))
                     .toList();
             closing.forEach(Thread::start);
             closing.forEach(Runner::join);
-            isRunning = false;
         } finally {
             lifecycle.unlock();
         }

@@ -2,19 +2,19 @@ package io.tidemark.spring;
 
 import io.tidemark.client.Listener;
 import io.tidemark.client.ListenerStatus;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.springframework.aop.MethodBeforeAdvice;
 import org.springframework.aop.framework.ProxyFactory;
 
 /**
  * Keeps methods with different types from dividing the partitions of one topic and group. They may be alternatives, of
- * which {@code autoStart} selects one. The starting thread adds all methods, and then any thread may start a listener.
+ * which {@code autoStart} selects one. Thread-safe.
  */
 final class ListenerTypes {
-    private final List<ListenerMethod> methods = new ArrayList<>();
+    private final List<ListenerMethod> methods = new CopyOnWriteArrayList<>();
     private final Map<ListenerMethod, Listener> listeners = new ConcurrentHashMap<>();
 
     void add(ListenerMethod method) {

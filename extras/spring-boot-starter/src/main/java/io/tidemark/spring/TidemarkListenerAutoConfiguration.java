@@ -21,7 +21,7 @@ import org.springframework.util.function.SingletonSupplier;
 /** Runs the {@link TidemarkListener} methods, creates the topics of beans, and provides the beans that send. */
 @AutoConfiguration(after = TidemarkAutoConfiguration.class)
 @Conditional(Conditions.Enabled.class)
-@Import({BeanNames.class, OutboxStart.BeforeFilters.class})
+@Import({BeanNames.class, ListenerBeans.class, OutboxStart.BeforeFilters.class})
 public final class TidemarkListenerAutoConfiguration {
     TidemarkListenerAutoConfiguration() {}
 

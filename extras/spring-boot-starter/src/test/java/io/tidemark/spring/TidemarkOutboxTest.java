@@ -199,6 +199,12 @@ class TidemarkOutboxTest extends DatabaseCase {
         }
 
         @Test
+        void shouldKeepTheTypeIdsOfAList() {
+            in(REQUIRED, () -> outbox.send("mail", "key", List.of(new OrderEvents.Cancelled("a"))));
+            awaitMails("[{\"type\":\"cancelled\",\"id\":\"a\"}]");
+        }
+
+        @Test
         void shouldRejectASendThatNoCommitFollows() {
             // Spring only logs what an event listener throws.
             List<Exception> errors = new CopyOnWriteArrayList<>();
