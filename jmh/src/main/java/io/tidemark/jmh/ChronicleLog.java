@@ -49,6 +49,16 @@ final class ChronicleLog implements AutoCloseable {
         }
     }
 
+    /** Appends a record that starts with a number. */
+    void appendStamped(long stamp) {
+        appender.writeBytes(value.writeLong(0, stamp));
+    }
+
+    /** Returns the number at the start of the record that was read last. */
+    long stamp() {
+        return read.readLong(0);
+    }
+
     /** Reads the next record, and returns whether there was one. */
     boolean poll() {
         return tailer().readBytes(read.clear());

@@ -75,7 +75,7 @@ public class LatencyBenchmark extends PeerBenchmark {
 
         public Percentiles() {}
 
-        private void set(long[] latencies) {
+        void set(long[] latencies) {
             Arrays.sort(latencies);
             p50 = latencies[latencies.length / 2];
             p99 = latencies[(int) (latencies.length * 0.99)];

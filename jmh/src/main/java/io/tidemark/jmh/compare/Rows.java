@@ -27,8 +27,7 @@ final class Rows {
     private static final List<Integer> VALUE_BYTES = List.of(100, 1024);
 
     /** The rows that the README repeats. They get three rounds with new JVMs, and their ratios have two digits. */
-    static final Set<String> IN_README =
-            Set.of("cloud-bulk-12-kafka", "produce-tcp-100", "fsynced-throughput", "latency-jraft-p50");
+    static final Set<String> IN_README = Set.of("produce-tcp-100", "fsynced-throughput", "latency-jraft-p50");
 
     private final List<Row> rows = new ArrayList<>();
     private String section = "";
@@ -198,6 +197,13 @@ final class Rows {
                 Kind.TIME,
                 null,
                 chroniclePair("LatencyBenchmark.%sTail", "p50", 3, 3));
+        add(
+                "follow-p50",
+                "From an append to a polling tail in another process, p50",
+                "ns",
+                Kind.TIME,
+                0.2,
+                chroniclePair("FollowBenchmark.%sPolling", "p50", 12, 5));
     }
 
     private void reads() {
