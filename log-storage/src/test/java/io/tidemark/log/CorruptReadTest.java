@@ -118,14 +118,15 @@ class CorruptReadTest {
 
     /** Reads in every way from every offset. From {@code intactFrom} on there must be no error. */
     private void check(String what, long start, long intactFrom) {
-        final ReadOnlyLog readOnly = Log.openReadOnly(root);
-        check(what + ", read-only", start, intactFrom, (from, offsets) -> {
-            try (ReadOnlyTail tail = readOnly.tail(from)) {
-                while (tail.advance()) {
-                    deliver(tail.record(), offsets);
+        try (ReadOnlyLog readOnly = Log.openReadOnly(root)) {
+            check(what + ", read-only", start, intactFrom, (from, offsets) -> {
+                try (ReadOnlyTail tail = readOnly.tail(from)) {
+                    while (tail.advance()) {
+                        deliver(tail.record(), offsets);
+                    }
                 }
-            }
-        });
+            });
+        }
         final Log opened;
         try {
             opened = Log.open(root);

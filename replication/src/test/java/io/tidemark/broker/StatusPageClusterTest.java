@@ -26,22 +26,23 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
-import org.agrona.concurrent.NanoClock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page in headless Chromium, for three real brokers. Its wall clock moves only when the test says so. */
+/** The page in headless Chromium, for three real brokers. Its clocks move only when the test says so. */
 @Tag("slow")
 class StatusPageClusterTest {
     private static final String LONG_NAME = "x".repeat(79);
-
-    /** Shortens the pauses between samples and between replies. */
-    private static final NanoClock FAST = () -> System.nanoTime() * 20;
+    private static final long SAMPLE_PAUSE_NS = Duration.ofSeconds(1).toNanos();
 
     private final AtomicLong timeMs = new AtomicLong(System.currentTimeMillis());
+
+    /** Moves with the test's refreshes. By real time, a slow browser would let the sampler end and forget each wait. */
+    private final AtomicLong samplerNs = new AtomicLong();
+
     private Cluster cluster;
     private Client client;
     private ClusterSampler sampler;
@@ -69,7 +70,7 @@ class StatusPageClusterTest {
         BrokerLifecycle lifecycle = (BrokerLifecycle) field.get(broker);
         BrokerMetrics metrics = lifecycle.metrics();
         ClientConfig reader = ClientConfig.builder().build();
-        sampler = new ClusterSampler(config, metrics::image, () -> broker.client(reader), FAST, timeMs::get);
+        sampler = new ClusterSampler(config, metrics::image, () -> broker.client(reader), samplerNs::get, timeMs::get);
         http = new BrokerHttp(
                 config, new Probes(broker::state, lifecycle::agents), List::of, Throwable::printStackTrace);
         http.start();
@@ -268,7 +269,7 @@ class StatusPageClusterTest {
 
     /** Refreshes the page without waiting for its timer, and one reply at a time. */
     private void await(String expected, String script) {
-        browser.await(expected, "refresh().then(() => " + script + ")");
+        browser.await(expected, "refresh().then(() => " + script + ")", () -> samplerNs.addAndGet(SAMPLE_PAUSE_NS));
     }
 
     private static String isInView(String node, String condition) {

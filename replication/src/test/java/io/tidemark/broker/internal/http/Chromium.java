@@ -99,11 +99,18 @@ public final class Chromium {
     }
 
     public void await(String expected, String script) {
+        await(expected, script, () -> {});
+    }
+
+    public void await(String expected, String script, Runnable betweenChecks) {
         Supplier<String> value = () -> assertDoesNotThrow(() -> evaluate(script));
         Await.until(
                 () -> script + " is " + value.get() + ", not " + expected + errors,
                 () -> value.get().equals(expected),
-                () -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50)));
+                () -> {
+                    betweenChecks.run();
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
+                });
     }
 
     void type(String text) throws Exception {
