@@ -49,7 +49,7 @@ public final class ReadOnlyLog implements AutoCloseable {
         this.clock = clock;
         final FileSystem files = WindowsFileSystem.adapt(fileSystem);
         reader = new DirectoryReader(files, directory, DirectoryLayout.STANDALONE);
-        kept = new KeptSegment(files, LogRuntime.shared().scheduler());
+        kept = new KeptSegment(files, LogRuntime.shared().scheduler(), clock);
         positions = new PositionsFile(files, directory);
         // Rejects a directory without a log, and records the log's id.
         reader.startOffset();

@@ -402,6 +402,7 @@ class ReadOnlyFollowTest {
     void shouldCloseTheSegmentOfATailThatIsNoLongerCalled() throws InterruptedException {
         for (int round = 0; round < 2; round++) {
             assertEquals(1, openFiles());
+            nowNs.addAndGet(TimeUnit.SECONDS.toNanos(1));
             await("the file is closed", () -> openFiles() == 0);
             append(5);
             assertEquals(1, tail.poll(record -> {}, 10, Duration.ZERO));

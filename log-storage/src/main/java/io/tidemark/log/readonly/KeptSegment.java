@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.agrona.CloseHelper;
+import org.agrona.concurrent.NanoClock;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,17 +20,19 @@ public final class KeptSegment {
 
     private final FileSystem fileSystem;
     private final Scheduler scheduler;
+    private final NanoClock clock;
 
     // Guarded by this.
     private @Nullable FileHandle file;
     private @Nullable Object key;
     private @Nullable Job job;
-    private boolean isUsed;
+    private long usedNs;
     private boolean isClosed;
 
-    public KeptSegment(FileSystem fileSystem, Scheduler scheduler) {
+    public KeptSegment(FileSystem fileSystem, Scheduler scheduler, NanoClock clock) {
         this.fileSystem = fileSystem;
         this.scheduler = scheduler;
+        this.clock = clock;
     }
 
     /**
@@ -44,7 +47,7 @@ public final class KeptSegment {
             job = scheduler.add(KeptSegment.class, this::closeIfIdle);
             scheduler.wake(job);
         }
-        isUsed = true;
+        usedNs = clock.nanoTime();
         final Object current = fileSystem.fileKey(path);
         if (key == null || !key.equals(current)) {
             release();
@@ -56,12 +59,11 @@ public final class KeptSegment {
     }
 
     private synchronized long closeIfIdle() {
-        if (!isUsed && job != null) {
+        if (job != null && clock.nanoTime() - usedNs >= IDLE_NS) {
             release();
             scheduler.cancel(job);
             job = null;
         }
-        isUsed = false;
         return IDLE_NS;
     }
 
