@@ -464,9 +464,9 @@ class ClusterCommandsTest {
         assertEquals(List.of("partitions=2 changed=0 refused=0"), unclean.outLines(), unclean.describe());
     }
 
-    /** Returns a client configuration that shortens the wait for missing brokers. */
+    /** Shortens the wait for missing brokers. The controller's reply must arrive in the timeout's last quarter. */
     private String briefTimeout() throws IOException {
-        return Files.writeString(root.resolve("client.properties"), "request.timeout.ms=3000")
+        return Files.writeString(root.resolve("client.properties"), "request.timeout.ms=12000")
                 .toString();
     }
 

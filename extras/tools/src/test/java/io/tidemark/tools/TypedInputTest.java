@@ -77,7 +77,7 @@ final class TypedInputTest {
     @Test
     void shouldNotLowerAConfiguredReplicationFactor() throws IOException {
         try (Broker alone = startBroker("alone", "default.replication.factor=2")) {
-            String brief = Files.writeString(directory.resolve("brief.properties"), "request.timeout.ms=3000")
+            String brief = Files.writeString(directory.resolve("brief.properties"), "request.timeout.ms=12000")
                     .toString();
             assertFails(
                     "replicationFactor=2",

@@ -162,12 +162,14 @@ class InvalidRecordTest {
         }
     }
 
+    // The controller waits for the broker, and its reply must arrive in the timeout's last quarter.
     @Test
+    @Tag("slow")
     void shouldReportTooFewBrokersAsRetriable() {
         final String topic = topic(Map.of());
         try (Client impatient = Client.connect(
                 broker.address(),
-                ClientConfig.builder().requestTimeout(Duration.ofSeconds(2)).build())) {
+                ClientConfig.builder().requestTimeout(Duration.ofSeconds(12)).build())) {
             final TidemarkException failure = assertThrows(
                     TidemarkException.class, () -> impatient.admin().createTopic(topic + "x", 1, 2));
             assertEquals(ErrorCode.TOO_FEW_BROKERS, failure.reason());
