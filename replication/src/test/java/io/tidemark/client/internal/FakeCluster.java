@@ -104,6 +104,7 @@ public final class FakeCluster implements AutoCloseable {
     public ErrorCode formerLeaderReply = ErrorCode.NOT_LEADER;
     int leaving = 2;
     ErrorCode adminReply = ErrorCode.NONE;
+    boolean ignoresAdminRequests;
     final List<AdminCommand> adminCommands = new ArrayList<>();
     long nextProducerId = 1000;
     public int produceRequests;
@@ -540,6 +541,9 @@ public final class FakeCluster implements AutoCloseable {
         }
 
         private void createTopic(Connection connection, Frame frame) {
+            if (ignoresAdminRequests) {
+                return;
+            }
             final AdminRequestDecoder request =
                     reader.adminRequest(frame.buffer(), frame.headerIndex(), frame.headerLength());
             final long correlationId = request.correlationId();

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.Client;
 import io.tidemark.client.ClientClosedException;
+import io.tidemark.client.ClientConfig;
 import io.tidemark.client.DeliveryTimeoutException;
 import io.tidemark.client.FailedSendsException;
 import io.tidemark.client.Producer;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -101,6 +103,22 @@ class UnknownOutcomeTest {
                     assertThrows(TidemarkException.class, () -> client.admin().addPartitions("t", 3));
             assertEquals(code, failure.reason());
             assertEquals(code != ErrorCode.INVALID_REQUEST, failure.outcomeUnknown(), code.name());
+        }
+    }
+
+    @Test
+    void shouldSayThatTheBrokerHasNotRepliedToAnAdminCall() {
+        cluster.on(() -> cluster.ignoresAdminRequests = true);
+        final ClientConfig config =
+                ClientConfig.builder().requestTimeout(Duration.ofMillis(100)).build();
+        try (Client impatient = Client.connect(cluster.addresses(), config)) {
+            // The time may be up before the request is sent.
+            final TidemarkException failure = Stream.generate(() -> assertThrows(
+                            TidemarkException.class, () -> impatient.admin().createTopic("new", 1, 1)))
+                    .filter(TidemarkException::outcomeUnknown)
+                    .findFirst()
+                    .orElseThrow();
+            assertTrue(failure.getMessage().contains("lastFailure=the broker has not replied"), failure::getMessage);
         }
     }
 }

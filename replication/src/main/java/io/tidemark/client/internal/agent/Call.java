@@ -164,6 +164,9 @@ public abstract class Call<T> implements ReplyHandler {
             }
             reader = connection.reader();
             asked.add(connection);
+            if (!retried) {
+                lastFailure = "the broker has not replied";
+            }
             askAtNs = Deadlines.after(nowNs, BrokerConnection.OVERDUE_NS);
             final long correlationId = connection.nextCorrelationId();
             encode(writer, correlationId);
