@@ -65,6 +65,8 @@ final class BrokerAvailabilityTest {
     void shouldRefuseTrafficInAnOutageOnlyOnRequest(String property, ReadinessState inOutage) {
         await("the first catch-up", () -> broker.health().isReady());
         runner().withPropertyValues(property).run(context -> {
+            // A pause may have fenced the broker just when the context started.
+            await("the end of the watch", () -> !isWatching());
             beginOutage();
             AvailabilityChangeEvent.publish(context, ACCEPTING_TRAFFIC);
             assertEquals(inOutage, state(context));
